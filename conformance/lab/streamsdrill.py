@@ -11,7 +11,7 @@ of --spare, and the default Streams application must end the unclean election wi
 unread records that it has deleted itself. With an even seed, or if the dry run says that it cannot be spared, the operator
 allows duplicates. Each other count must agree with the positions, the offsets and the time span in the receipts.
 
-One failure is known, and does not change the exit code: KNOWN_SKIP below has its cause.
+Two failures are known, and do not change the exit code. KNOWN_SKIP and KNOWN_DELETION below have their causes.
 
 It needs the packages of requirements.txt. --libs must include Streams and Connect: add -Pstreams to the Maven command.
 """
@@ -34,12 +34,12 @@ from drill.drawing import draw
 from drill.evidence import Evidence
 from drill.judge import HARMED
 from drill.load import Load
-from drill.operator import REFUSED, RESTORE_COMMAND, Operator, Step, Wrong
+from drill.operator import REFUSED, RESTORE_COMMAND, Operator, Refusal, Step, Wrong
 from drill.statements import last_closing, named_settings, receipt_lines, stated_group
 from faults import cut_tail
 from jvm import Jvm
 from loadlab import TIMEOUT
-from workload import partition_of
+from workload import Row, partition_of
 
 CONFIG = {
     **{f"{name}.replication.factor": 2 for name in ("offsets.topic", "transaction.state.log", "default")},
@@ -48,10 +48,19 @@ CONFIG = {
 }
 APPLICATION = re.compile(r"^  (\S+)(?: \([\w ]+\))?: (.*(?:\n    .*)*)", re.MULTILINE)
 LAG_MS = 5000  # between writing a click and reading it
+STARTED = "Kafka Server started"
 KNOWN_SKIP = (
     "librdkafka 2.16 can load a committed position without checking its leader epoch, "
     "and then skips the new records at the offsets that it had read before the election"
 )
+KNOWN_DELETION = "the closing check counts records as missing that Kafka Streams had deleted on the old leader just before its crash"
+
+
+def was_deleted(missing: Row, server_log: str) -> bool:
+    """Report whether a client had deleted a range of the closing check before its broker went down, as that broker has logged it."""
+    first_run = server_log.split(STARTED)[1]
+    pattern = rf"partition={re.escape(missing['partition'])}, .*log start offset to (\d+) due to client delete"
+    return any(int(offset) >= missing["to"] for offset in re.findall(pattern, first_run))
 
 
 class Owner(Operator):
@@ -149,7 +158,7 @@ class Drill:
         assert self.lab.security
         self.applications = Applications(self.lab, self.lab.security, out / "applications", seed)
         self.gone: Counter[str] = Counter()  # the offsets of each topic that no disk has kept
-        self.is_known_skip = False
+        self.known_cause = ""  # of a failure
 
     def unclean(self) -> None:
         lab = self.lab
@@ -203,7 +212,13 @@ class Drill:
         owner.repeated = {}
         owner.retried = Counter()
         owner.ahead = Counter()
-        owner.follow(arguments)
+        try:
+            owner.follow(arguments)
+        except Refusal:
+            missing = [row for row in owner.seen if row["type"] == "unaccounted"]
+            if missing and all(was_deleted(row, Path(self.lab.log_file(row["broker"])).read_text()) for row in missing):
+                self.known_cause = KNOWN_DELETION
+            raise
         return owner
 
     def may_repeat(self, owner: Owner, name: str) -> int:
@@ -256,8 +271,9 @@ class Drill:
         text += "; an application could not be spared" * owner.could_not_spare
         text += f"; {HARMED}={harmed}" * bool(harmed)
         exceeded = [name for name, (found, limit) in figures.items() if found > limit]
-        if self.fault == "unclean" and exceeded == [f"{BILLING} missed"]:
-            self.is_known_skip = apps.unbilled_at_unread_offsets(readable) <= figures[exceeded[0]][1]
+        is_only_billing = self.fault == "unclean" and exceeded == [f"{BILLING} missed"]
+        if is_only_billing and apps.unbilled_at_unread_offsets(readable) <= figures[exceeded[0]][1]:
+            self.known_cause = KNOWN_SKIP
         return not exceeded, f"commands={len(owner.commands)}; {len(written)} clicks; {text}"
 
     def resume_service(self) -> None:
@@ -312,8 +328,8 @@ def main() -> None:
             try:
                 drill = Drill(args.fault, seed, (), args.libs, args.bin, args.port, out)
                 result, figures = drill.run()
-                if drill.is_known_skip:
-                    result, figures = "KNOWN", f"{KNOWN_SKIP}; {figures}"
+                if drill.known_cause:
+                    result, figures = "KNOWN", f"{drill.known_cause}; {figures}"
             except Exception as error:  # noqa: BLE001 (the other seeds still run)
                 traceback.print_exc()
                 result, figures = "LAB FAILED", repr(error)
