@@ -85,6 +85,12 @@ def recover(lab: DefaultCluster, clients: Clients, folder: Path, kafsck: Path) -
                 actions.append("give the producer a new id")
                 clients.replace_ledger_id()
                 terminal.type(choice[1])
+            elif aborts := re.findall(r"Abort the transaction in (\S+) at offset (\d+)", text):
+                # Evidence from before the restore still has what that has aborted. The step says to go on if none is open.
+                stable = {partition_of(state): state["stable"] for state in lab.states(offsets=True)}
+                assert all(stable[partition] > int(offset) for partition, offset in aborts), f"the restore has left {aborts} open"
+                actions.append("find no transaction to abort")
+                terminal.type("y")
             else:
                 break
     finally:
