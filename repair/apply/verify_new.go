@@ -52,7 +52,11 @@ func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Find
 // toldOf reports whether the plan accounts for a finding, either in Plan.Left or through the offsets that it declares
 // lost.
 func (x *run) toldOf(r *root, f *finding.Finding) bool {
-	if slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool { return l.Code == string(f.Code) && l.Partition == f.At.Partition }) {
+	isLeft := func(code finding.Code) bool {
+		return slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool { return l.Code == string(code) && l.Partition == f.At.Partition })
+	}
+	// Without the indexes of a removed segment, the high watermark alone shows the same loss.
+	if isLeft(f.Code) || (f.Code == finding.ReplicaFarBehindOwnHW && isLeft(finding.ActiveSegmentRemoved)) {
 		return true
 	}
 	if f.At.Partition == "" {

@@ -1,0 +1,27 @@
+package apply
+
+import (
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
+)
+
+// This seed deletes the newest segment of tx-0, and damages the end of the one before it. Once the indexes of the deleted
+// segment are gone, only the high watermark shows that loss, under another code.
+func TestRemovingTheIndexesOfALostSegmentIsNoNewLoss(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "T1")
+	must(t, os.CopyFS(dir, os.DirFS(fixture.Unpack(t, "base/T1"))))
+	random := rand.New(rand.NewPCG(382, 1))
+	random.IntN(7) // conformance draws the recording first
+	logtest.Harm(t, random, dir, 1+random.IntN(5))
+	p := plannedFor(t, dir, true)
+	if len(p.Unconfirmed()) != 1 || len(p.Actions) != 2 {
+		t.Fatalf("the seed gives another damage now: %d of %d actions need a confirmation", len(p.Unconfirmed()), len(p.Actions))
+	}
+	_, err := Run(t.Context(), p, Options{Out: filepath.Join(t.TempDir(), "OUT"), sys: quick{}})
+	must(t, err)
+}
