@@ -11,15 +11,13 @@ func checksOthers(s step) bool {
 }
 
 // doOthersServe reports whether that command answers, and lists only what the steps allow: partitions without another replica,
-// and those that a later step expects to wait for this broker.
-func (o *operator) doOthersServe(rest []step) bool {
+// and those that its condition expects to wait for this broker.
+func (o *operator) doOthersServe(s step) bool {
 	if !o.ControllerUp || o.areAllDown() {
 		return false
 	}
 	return !slices.ContainsFunc(o.Partitions, func(p partitionStatus) bool {
-		isExpected := slices.ContainsFunc(rest, func(s step) bool {
-			return strings.Contains(s.Text, "the last in-sync replica of") && strings.Contains(s.Text, p.Topic+"-0")
-		})
+		isExpected := slices.Contains(s.Condition.Partitions, p.Topic+"-0")
 		return p.Leader <= 0 && !isExpected && !slices.Equal(p.Replicas, o.given.Brokers)
 	})
 }

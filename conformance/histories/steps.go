@@ -18,6 +18,7 @@ type step struct {
 	Brokers                              []int
 	OnBroker, Continues, Later, Optional bool
 	Instead                              []alternative
+	Condition                            struct{ Partitions []string }
 }
 
 type alternative struct{ Command string }
@@ -117,7 +118,7 @@ func (o *operator) take(s step, rest []step) ([]step, error) {
 	if s.Command == "" {
 		return o.takeByHand(s, rest)
 	}
-	if checksOthers(s) && !o.doOthersServe(rest) {
+	if checksOthers(s) && !o.doOthersServe(s) {
 		return nil, errUndecided // The step says to start no broker then.
 	}
 	needsStop := s.File != "" || (s.Kind == "keep" && strings.Contains(s.Command, " --down "))
