@@ -69,10 +69,10 @@ func (s *session) showPreliminary(ctx context.Context) {
 		return // the full run meets the same error, and reports it
 	}
 	s.progress.AnnounceAfter(preliminaryDelay-time.Since(began), fmt.Sprintf(
-		"PRELIMINARY verdict, from a quick read. The full read is still running.\n\n%s\nEnd of the preliminary verdict. The full result follows; Ctrl-C stops it.\n\n", text))
+		"PRELIMINARY verdict, from a quick read. The full read is still running.\n\n%s\nEnd of the preliminary verdict, which allows no start. The full result follows with the steps; Ctrl-C stops it.\n\n", text))
 }
 
-// quickVerdict returns the text of "kafsck --quick" for the inputs of the session, which it leaves unchanged.
+// quickVerdict returns the text of "kafsck --quick", without its steps, for the inputs of the session, which it leaves unchanged.
 func (s *session) quickVerdict(ctx context.Context) (string, error) {
 	bar := s.app.NewBar("quick read", 0)
 	defer bar.Finish()
@@ -85,6 +85,7 @@ func (s *session) quickVerdict(ctx context.Context) (string, error) {
 	app := &console.App{Stdout: &out, Stderr: &out, Version: s.app.Version, Bits: s.app.Bits}
 	paths := *s.paths
 	paths.Full, paths.Again = false, withQuick(s.req.Verbs, s.paths.Again)
+	paths.TakeSteps = nil
 	quick := &session{app: app, req: s.req, in: s.in, c: s.c, paths: &paths, progress: new(console.Progress), read: s.read}
 	if err := quick.readCluster(ctx, opt); err != nil {
 		return "", err

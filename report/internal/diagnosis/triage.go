@@ -50,17 +50,23 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		s.referral = page.Referral(t.Paths, t.Scope, "loss")
 	} else {
 		s.steps = page.Steps(t.Paths, t.Scope, "")
+		if t.Scope.Preliminary {
+			s.steps = runbook.Preliminary(s.steps)
+		}
 		s.top, told = t.warnings(s.steps)
-	}
-	if offer := runbook.OfferCluster(s.steps, page.Commands(t.Paths)); offer != "" {
-		s.bottom = append(s.bottom, offer)
 	}
 	decisionLines := 0
 	if word, _ := runbook.Warning(s.steps); word != "" {
 		decisionLines = len(s.top)
 		s.hasWarning = true
 	}
-	if len(s.steps) == 0 && !v.LossOnly && runbook.HasRejoined(page.State(t.Paths, t.Scope, "")) {
+	offer := runbook.OfferCluster(s.steps, page.Commands(t.Paths))
+	switch {
+	case t.Scope.Preliminary:
+		s.steps = nil
+	case offer != "":
+		s.bottom = append(s.bottom, offer)
+	case len(s.steps) == 0 && !v.LossOnly && runbook.HasRejoined(page.State(t.Paths, t.Scope, "")):
 		s.bottom = append(s.bottom, "Nothing is left to do on this broker.")
 	}
 	if v.Class() > verdict.Warning && len(told) == 0 && !v.IsDone() { // an all-clear has it among its reservations

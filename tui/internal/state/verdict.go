@@ -150,6 +150,11 @@ func (w *Session) Steps() steps.List {
 	return *w.steps
 }
 
+// showsSteps reports whether enough has been read for more than the warnings. A start waits for the verification.
+func (w *Session) showsSteps() bool {
+	return w.Complete && !(w.preliminary && w.Steps().Has(steps.Start))
+}
+
 // Details returns the verdict, the summary rows that the text verdict prints below each headline about losses, and all
 // steps.
 func (w *Session) Details() (lines []string) {
@@ -177,7 +182,7 @@ func (w *Session) Details() (lines []string) {
 func (w *Session) stepLines() (lines []string) {
 	list := w.Steps()
 	for i, s := range list {
-		if !w.Complete && s.Kind != steps.KeepStopped {
+		if !w.showsSteps() && s.Kind != steps.KeepStopped {
 			continue
 		}
 		before, after := s.Parts()
@@ -221,7 +226,7 @@ func (w *Session) Advice() (lines narrate.Lines) {
 	for i, s := range list {
 		if s.Kind == steps.KeepStopped {
 			lines.At(narrate.LevelWarning, "", s.Text)
-		} else if w.Complete && i == list.Next() {
+		} else if w.showsSteps() && i == list.Next() {
 			lines.Add("", s.Text)
 			lines.Add("", s.Command)
 		}
