@@ -19,11 +19,15 @@ const (
 	SurveyTime = 90 * time.Second
 )
 
+// AnyStopped stands for each broker that has replicas and does not answer.
+const AnyStopped = -1
+
 // Question asks what the running cluster knows about one broker.
 type Question struct {
 	// ClusterID is "" if the disks do not show it. Another cluster answers only with its id.
 	ClusterID string
-	Broker    int32
+	// Broker is AnyStopped if the disks do not show its id.
+	Broker int32
 	// Starts has the partitions on the broker's disks, each with the base offset of its first segment.
 	Starts map[string]int64
 	// AwaitsSession is set if the broker is down, and the cluster is able to notice that.
@@ -36,10 +40,18 @@ type Survey struct {
 	Broker    int32
 	// Brokers are registered and not fenced. Silent are those of them that do not answer.
 	Brokers, Silent []int32
+	// Addresses has the advertised HOST:PORT of each silent broker.
+	Addresses map[int32]string `json:",omitempty"`
 	// Partitions has those of the question and those that are assigned to the broker, if the user may see them.
 	Partitions map[string]*Partition
 	// Leaderless are the other partitions without a leader that answers.
 	Leaderless []string
+	// MayHideTopics is set unless the user has seen the topic of every log that the running brokers have.
+	MayHideTopics bool `json:",omitempty"`
+	// OfflineDirs are the log directories that the broker has taken offline, if it runs and the user may describe the cluster.
+	OfflineDirs []string `json:",omitempty"`
+	// UsesZooKeeper is set only if a broker has shown that.
+	UsesZooKeeper bool `json:",omitempty"`
 	// Quorum is nil with ZooKeeper, without a quorum, and if the user may not describe the cluster.
 	Quorum *Quorum
 }
@@ -66,11 +78,34 @@ type Partition struct {
 	Replicas, ISR       []int32
 	ELR                 []int32 `json:",omitempty"`
 	IsELRUnknown        bool    `json:",omitempty"`
-	// Log is nil if there is no leader, or if it has not answered. Failure then says why not.
+	// LastLeader is set if there is no leader. Kafka elects that broker once the ELR is empty, whatever its log has.
+	LastLeader *int32 `json:",omitempty"`
+	// Offline are the replicas whose broker is down, or has taken their log directory offline.
+	Offline []int32 `json:",omitempty"`
+	// Settings is nil if those of the topic could not be read.
+	Settings *Settings `json:",omitempty"`
+	// Log is nil if there is no leader, or if it has not answered. Failure then says why not. A Failure beside the Leader -1
+	// means that the leader is unknown.
 	Log     *Log   `json:",omitempty"`
 	Failure string `json:",omitempty"`
 	// Ends has the log end offset of each running replica, if there is no leader.
 	Ends map[int32]int64 `json:",omitempty"`
+}
+
+// HasNoLeader reports whether the cluster has said that no broker leads the partition.
+func (p *Partition) HasNoLeader() bool { return p.Leader < 0 && p.Failure == "" }
+
+// Settings are those of a topic. A value that Kafka has not given is zero.
+type Settings struct {
+	// CleanupPolicy is cleanup.policy, such as "compact,delete".
+	CleanupPolicy string `json:",omitempty"`
+	// IsTiered is remote.storage.enable.
+	IsTiered bool `json:",omitempty"`
+	// AllowsUnclean is unclean.leader.election.enable. SetsUnclean is set if the topic overrides the brokers' default.
+	AllowsUnclean *bool `json:",omitempty"`
+	SetsUnclean   bool  `json:",omitempty"`
+	// Throttles names the lists of throttled replicas that the topic has, if they throttle the broker as a follower.
+	Throttles []string `json:",omitempty"`
 }
 
 // Log is the log of a leader, with the offsets [Start, End). End is not limited by the high watermark.
@@ -104,4 +139,6 @@ type Quorum struct {
 	Voters []int32
 	// Following are the leader, and the voters that have lately fetched all of its log.
 	Following []int32
+	// IsDynamic is set if the metadata log stores the voters, each with the id of its directory.
+	IsDynamic bool `json:",omitempty"`
 }

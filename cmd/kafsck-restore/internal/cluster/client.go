@@ -115,16 +115,37 @@ func denies(operations int32, op kmsg.ACLOperation) bool {
 	return operations != notReported && operations&(1<<op) == 0
 }
 
-// lacks reports whether a broker is too old for a kind of request.
-func lacks(ctx context.Context, broker kmsg.Requestor, key kmsg.Key) bool {
-	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, broker)
-	return err == nil && !slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == key.Int16() })
+// versions are the requests and features of a broker. The zero value means that they are unknown.
+type versions struct{ *kmsg.ApiVersionsResponse }
+
+func versionsOf(ctx context.Context, broker kmsg.Requestor) versions {
+	// Kafka refuses this request without a name, which the library adds only if it chooses the broker.
+	request := kmsg.NewPtrApiVersionsRequest()
+	request.ClientSoftwareName = "kafsck-restore"
+	request.ClientSoftwareVersion = "1"
+	response, err := ask[*kmsg.ApiVersionsResponse](ctx, broker, request)
+	if err != nil || response.ErrorCode != 0 {
+		return versions{}
+	}
+	return versions{response}
+}
+
+// lacks reports whether the broker has said that it does not take a kind of request.
+func (v versions) lacks(key kmsg.Key) bool {
+	isKey := func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == key.Int16() }
+	return v.ApiVersionsResponse != nil && !slices.ContainsFunc(v.ApiKeys, isKey)
+}
+
+// hasFeature reports whether the broker has said that a feature is in use.
+func (v versions) hasFeature(name string) bool {
+	isInUse := func(f kmsg.ApiVersionsResponseFinalizedFeature) bool { return f.Name == name && f.MaxVersionLevel > 0 }
+	return v.ApiVersionsResponse != nil && slices.ContainsFunc(v.FinalizedFeatures, isInUse)
 }
 
 // ConfiguresViaZooKeeper reports whether the brokers are older than Kafka 2.6. The kafka-configs.sh of some such
 // releases changes topics only with --zookeeper. DescribeClientQuotas came with 2.6.
 func (c *Client) ConfiguresViaZooKeeper(ctx context.Context) bool {
-	return lacks(ctx, c.Kafka, kmsg.DescribeClientQuotas)
+	return versionsOf(ctx, c.Kafka).lacks(kmsg.DescribeClientQuotas)
 }
 
 // Config returns the value of a setting, or "".

@@ -118,7 +118,7 @@ func (l *Log) Producers(ctx context.Context) (list []Producer, err error) {
 	err = l.atLeader(ctx, func(leader *kgo.Broker) error {
 		response, err := request.RequestWith(ctx, leader)
 		if err != nil {
-			if lacks(ctx, leader, kmsg.DescribeProducers) {
+			if versionsOf(ctx, leader).lacks(kmsg.DescribeProducers) {
 				return nil
 			}
 			return err
@@ -143,7 +143,7 @@ func (l *Log) TransactionRuns(ctx context.Context, producerID int64, epoch int16
 	var tooOld bool
 	err := l.client.patiently(ctx, transactionsTopic, func() (err error) {
 		listed, err = list.RequestWith(ctx, l.client.Kafka)
-		tooOld = err != nil && lacks(ctx, l.client.Kafka, kmsg.ListTransactions)
+		tooOld = err != nil && versionsOf(ctx, l.client.Kafka).lacks(kmsg.ListTransactions)
 		switch {
 		case tooOld, listed != nil && len(listed.TransactionStates) > 0:
 			return nil

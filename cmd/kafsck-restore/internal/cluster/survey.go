@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/internal/base/lists"
@@ -28,6 +30,8 @@ type survey struct {
 	client   *Client
 	question *restorecall.Question
 	list     []*surveyed
+	// isShown has the topics that the user may see.
+	isShown map[string]bool
 }
 
 // surveyed is a partition of a survey. Only the goroutine of its leader changes it.
@@ -35,6 +39,8 @@ type surveyed struct {
 	*restorecall.Partition
 	name, topic string
 	number      int32
+	// configs is nil if the settings of its topic could not be read.
+	configs *Topic
 	// fence is the leader epoch that goes with each request, or -1.
 	fence int32
 	// mayPass is set if its leader has refused a request because of an election.
@@ -50,10 +56,10 @@ func (c *Client) Survey(ctx context.Context, q *restorecall.Question) (*restorec
 			return s.Survey, err
 		}
 		if !s.awaitsSession() || time.Now().After(sessionEnd) {
+			s.readSettings(ctx)
 			s.readLogs(ctx)
 			if surveys == maxSurveys || !slices.ContainsFunc(s.list, func(p *surveyed) bool { return p.mayPass }) {
-				s.readELR(ctx)
-				s.readQuorum(ctx)
+				s.readRest(ctx)
 				return s.Survey, ctx.Err()
 			}
 			surveys++
@@ -61,6 +67,24 @@ func (c *Client) Survey(ctx context.Context, q *restorecall.Question) (*restorec
 		if err := Pause(ctx, surveyPause); err != nil {
 			return nil, err
 		}
+	}
+}
+
+// readRest adds what no election changes, and what any broker knows.
+func (s *survey) readRest(ctx context.Context) {
+	s.readLogDirs(ctx)
+	for _, p := range s.list {
+		p.IsELRUnknown = len(p.ISR) < len(p.Replicas)
+	}
+	up, found := lists.Find(s.Brokers, s.IsUp)
+	if !found {
+		return
+	}
+	v := versionsOf(ctx, s.broker(up))
+	s.UsesZooKeeper = v.lacks(kmsg.DescribeQuorum) && v.lacks(kmsg.DescribeTopicPartitions)
+	s.readELR(ctx, s.broker(up), v)
+	if !v.lacks(kmsg.DescribeQuorum) {
+		s.readQuorum(ctx, s.broker(up), v)
 	}
 }
 
@@ -90,14 +114,21 @@ func (s *survey) awaitsSession() bool {
 	if !s.question.AwaitsSession || s.IsUp(s.Broker) {
 		return false
 	}
-	return slices.Contains(s.Brokers, s.Broker) || slices.ContainsFunc(s.list, func(p *surveyed) bool {
-		return len(p.ISR) > 1 && slices.Contains(p.ISR, s.Broker)
+	return slices.ContainsFunc(s.Brokers, s.isAskedAbout) || slices.ContainsFunc(s.list, func(p *surveyed) bool {
+		return len(p.ISR) > 1 && slices.ContainsFunc(p.ISR, s.isAskedAbout)
 	})
+}
+
+func (s *survey) isAskedAbout(id int32) bool {
+	return id == s.Broker || (s.Broker == restorecall.AnyStopped && !s.IsUp(id))
 }
 
 func (s *survey) readMetadata(ctx context.Context) error {
 	metadata, err := ask[*kmsg.MetadataResponse](ctx, s.client.Kafka, kmsg.NewPtrMetadataRequest())
 	if err != nil {
+		return err
+	}
+	if err := kerr.ErrorForCode(metadata.ErrorCode); err != nil {
 		return err
 	}
 	s.Survey = &restorecall.Survey{Broker: s.question.Broker, Partitions: map[string]*restorecall.Partition{}}
@@ -112,7 +143,19 @@ func (s *survey) readMetadata(ctx context.Context) error {
 	}
 	slices.Sort(s.Brokers)
 	s.findSilent(ctx)
+	s.Addresses = map[int32]string{}
+	for _, b := range metadata.Brokers {
+		if !s.IsUp(b.NodeID) {
+			s.Addresses[b.NodeID] = net.JoinHostPort(b.Host, fmt.Sprint(b.Port))
+		}
+	}
+	s.isShown = map[string]bool{}
 	for t := range lists.Pointers(metadata.Topics) {
+		if t.Topic == nil || t.ErrorCode != 0 {
+			s.MayHideTopics = true
+			continue
+		}
+		s.isShown[*t.Topic] = true
 		for p := range lists.Pointers(t.Partitions) {
 			s.add(metadata, t, p)
 		}
@@ -122,22 +165,31 @@ func (s *survey) readMetadata(ctx context.Context) error {
 }
 
 func (s *survey) add(metadata *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic, p *kmsg.MetadataResponseTopicPartition) {
-	if t.Topic == nil {
-		return
-	}
 	name := fmt.Sprint(*t.Topic, "-", p.Partition)
-	if _, isOnDisk := s.question.Starts[name]; !isOnDisk && !slices.Contains(p.Replicas, s.Broker) {
+	if _, isOnDisk := s.question.Starts[name]; !isOnDisk && !slices.ContainsFunc(p.Replicas, s.isAskedAbout) {
 		if !s.IsUp(p.Leader) {
 			s.Leaderless = append(s.Leaderless, name)
 		}
 		return
 	}
-	x := &restorecall.Partition{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Replicas: p.Replicas, ISR: p.ISR}
+	x := &restorecall.Partition{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Replicas: p.Replicas, ISR: p.ISR, Offline: p.OfflineReplicas}
+	if err := failureOf(p.ErrorCode); err != nil {
+		x.Leader = -1
+		x.Failure = err.Error()
+	}
 	if t.TopicID != [16]byte{} {
 		x.TopicID = base64.RawURLEncoding.EncodeToString(t.TopicID[:])
 	}
 	s.Partitions[name] = x
 	s.list = append(s.list, &surveyed{Partition: x, name: name, topic: *t.Topic, number: p.Partition, fence: partitionOf(metadata, p).leaderEpoch})
+}
+
+// failureOf returns the error in the description of a partition. Two codes only repeat what its fields say.
+func failureOf(code int16) error {
+	if code == kerr.LeaderNotAvailable.Code || code == kerr.ReplicaNotAvailable.Code {
+		return nil
+	}
+	return kerr.ErrorForCode(code)
 }
 
 // findSilent asks each broker, because the metadata list a crashed one until its session ends.
@@ -160,26 +212,24 @@ func (s *survey) findSilent(ctx context.Context) {
 }
 
 // readELR adds the eligible leader replicas. A cluster without DescribeTopicPartitions has none.
-func (s *survey) readELR(ctx context.Context) {
-	up, found := lists.Find(s.Brokers, s.IsUp)
-	if found && lacks(ctx, s.broker(up), kmsg.DescribeTopicPartitions) {
-		return
-	}
+func (s *survey) readELR(ctx context.Context, broker kmsg.Requestor, v versions) {
+	hasNone := v.lacks(kmsg.DescribeTopicPartitions)
 	var topics []string
 	for _, p := range s.list {
-		if p.IsELRUnknown = len(p.ISR) < len(p.Replicas); p.IsELRUnknown {
+		p.IsELRUnknown = p.IsELRUnknown && !hasNone
+		if p.IsELRUnknown {
 			topics = append(topics, p.topic)
 		}
 	}
 	request := kmsg.NewPtrDescribeTopicPartitionsRequest()
-	for hasMore := found && len(topics) > 0; hasMore; {
+	for hasMore := len(topics) > 0; hasMore; {
 		request.Topics = nil
 		for _, topic := range lists.Distinct(topics) {
 			if request.Cursor == nil || topic >= request.Cursor.Topic {
 				request.Topics = append(request.Topics, kmsg.DescribeTopicPartitionsRequestTopic{Topic: topic})
 			}
 		}
-		response, err := ask[*kmsg.DescribeTopicPartitionsResponse](ctx, s.broker(up), request)
+		response, err := ask[*kmsg.DescribeTopicPartitionsResponse](ctx, broker, request)
 		if err != nil {
 			return
 		}
@@ -197,9 +247,12 @@ func (s *survey) addELR(t *kmsg.DescribeTopicPartitionsResponseTopic) {
 		return
 	}
 	for _, p := range t.Partitions {
-		if x := s.Partitions[fmt.Sprint(*t.Topic, "-", p.Partition)]; x != nil {
+		if x := s.Partitions[fmt.Sprint(*t.Topic, "-", p.Partition)]; x != nil && failureOf(p.ErrorCode) == nil {
 			x.ELR = p.EligibleLeaderReplicas
 			x.IsELRUnknown = false
+			if x.Leader < 0 && len(p.LastKnownELR) == 1 { // PartitionChangeBuilder.maybeUpdateLastKnownLeader
+				x.LastLeader = &p.LastKnownELR[0]
+			}
 		}
 	}
 }
@@ -207,16 +260,18 @@ func (s *survey) addELR(t *kmsg.DescribeTopicPartitionsResponseTopic) {
 // recentFetchMs is how long ago a voter that follows has caught up at most. It fetches twice a second.
 const recentFetchMs = 3000
 
-func (s *survey) readQuorum(ctx context.Context) {
-	up, found := lists.Find(s.Brokers, s.IsUp)
-	hasNoticed := s.IsUp(s.Broker) || !slices.Contains(s.Brokers, s.Broker) // otherwise the request would wait for a quorum
-	if !found || !hasNoticed {
+func (s *survey) readQuorum(ctx context.Context, broker kmsg.Requestor, v versions) {
+	hasNoticed := !slices.ContainsFunc(s.Silent, s.isAskedAbout) // otherwise the request would wait for a quorum
+	if !hasNoticed {
 		return
 	}
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	response, err := ask[*kmsg.DescribeQuorumResponse](ctx, s.broker(up), request)
-	if err != nil || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+	response, err := ask[*kmsg.DescribeQuorumResponse](ctx, broker, request)
+	if err != nil || response.ErrorCode != 0 {
+		return
+	}
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 		return
 	}
 	p := &response.Topics[0].Partitions[0]
@@ -224,7 +279,7 @@ func (s *survey) readQuorum(ctx context.Context) {
 	if p.ErrorCode != 0 || !found || leader.LastCaughtUpTimestamp <= 0 {
 		return
 	}
-	s.Quorum = new(restorecall.Quorum)
+	s.Quorum = &restorecall.Quorum{IsDynamic: v.hasFeature("kraft.version")}
 	for _, v := range p.CurrentVoters {
 		s.Quorum.Voters = append(s.Quorum.Voters, v.ReplicaID)
 		if leader.LastCaughtUpTimestamp-v.LastCaughtUpTimestamp <= recentFetchMs { // the leader's is the present by its clock

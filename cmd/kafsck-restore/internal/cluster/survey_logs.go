@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -38,7 +37,7 @@ func (s *survey) readLogs(ctx context.Context) {
 			byLeader.Add(p.Leader, p)
 		case p.Leader >= 0:
 			p.Failure = "it does not answer"
-		default:
+		case p.HasNoLeader():
 			p.Ends = map[int32]int64{}
 			for _, id := range lists.Filter(p.Replicas, s.IsUp) {
 				byFollower.Add(id, p)
@@ -67,7 +66,6 @@ func (s *survey) readLeader(ctx context.Context, leader kmsg.Requestor, list []*
 	hasLog := func(p *surveyed) bool { return p.Log != nil }
 	readEpochs(ctx, leader, lists.Filter(list, hasLog))
 	list = lists.Filter(list, hasLog)
-	readSizes(ctx, leader, list)
 	readRetention(ctx, leader, lists.Filter(list, func(p *surveyed) bool { return s.question.Starts[p.name] > p.Log.Start }))
 }
 
@@ -212,36 +210,14 @@ func endsOfEpochs(ctx context.Context, leader kmsg.Requestor, list []*surveyed) 
 	return matched(list, answers, nil)
 }
 
-func readSizes(ctx context.Context, leader kmsg.Requestor, list []*surveyed) {
-	response, err := ask[*kmsg.DescribeLogDirsResponse](ctx, leader, kmsg.NewPtrDescribeLogDirsRequest())
-	if err != nil {
-		return
-	}
-	sizes := map[partitionKey]*int64{}
-	for _, d := range response.Dirs {
-		for _, t := range d.Topics {
-			for p := range lists.Pointers(t.Partitions) {
-				if !p.IsFuture {
-					sizes[partitionKey{t.Topic, p.Partition}] = &p.Size
-				}
-			}
-		}
-	}
-	for _, p := range list {
-		p.Log.Bytes = sizes[partitionKey{p.topic, p.number}]
-	}
-}
-
 // readRetention is only for the logs that need it, because a search by time makes the leader read an old segment.
 func readRetention(ctx context.Context, leader kmsg.Requestor, list []*surveyed) {
-	topics := retentionSettings(ctx, leader, list)
 	list = lists.Filter(list, func(p *surveyed) bool {
-		t := topics[p.topic]
-		return t != nil && strings.TrimSpace(t.Config("cleanup.policy")) == "delete" && t.Config("remote.storage.enable") != "true"
+		return p.Settings != nil && p.Settings.CleanupPolicy == "delete" && !p.Settings.IsTiered
 	})
 	now := time.Now().UnixMilli()
 	expiry := func(p *surveyed) int64 {
-		if ms := topics[p.topic].Number("retention.ms", math.MaxInt64); 0 <= ms && ms < now {
+		if ms := p.configs.Number("retention.ms", math.MaxInt64); 0 <= ms && ms < now {
 			return now - ms
 		}
 		return earliestOffset
@@ -251,36 +227,7 @@ func readRetention(ctx context.Context, leader kmsg.Requestor, list []*surveyed)
 			x.offset = p.Log.End
 		}
 		if x.err == nil {
-			p.Log.Retention = &restorecall.Retention{Unexpired: x.offset, Bytes: topics[p.topic].Number("retention.bytes", -1)}
+			p.Log.Retention = &restorecall.Retention{Unexpired: x.offset, Bytes: p.configs.Number("retention.bytes", -1)}
 		}
 	}
-}
-
-// retentionSettings leaves out the topics whose settings may not be read.
-func retentionSettings(ctx context.Context, broker kmsg.Requestor, list []*surveyed) map[string]*Topic {
-	if len(list) == 0 {
-		return nil
-	}
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	for topic := range inTopics(list).All {
-		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
-			ConfigNames: []string{"cleanup.policy", "remote.storage.enable", "retention.ms", "retention.bytes"}})
-	}
-	response, err := ask[*kmsg.DescribeConfigsResponse](ctx, broker, request)
-	if err != nil {
-		return nil
-	}
-	topics := map[string]*Topic{}
-	for _, r := range response.Resources {
-		t := &Topic{configs: map[string]string{}}
-		for _, setting := range r.Configs {
-			if setting.Value != nil {
-				t.configs[setting.Name] = *setting.Value
-			}
-		}
-		if r.ErrorCode == 0 {
-			topics[r.ResourceName] = t
-		}
-	}
-	return topics
 }

@@ -115,7 +115,7 @@ func TestSurveyAsksAboutRetentionOnlyForALaterStart(t *testing.T) {
 func TestSurveyOnlyReadsAndInBatches(t *testing.T) {
 	const partitions = 300
 	withFake(t, partitions, func(f *fake) {
-		reads := []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.DescribeLogDirs, kmsg.DescribeTopicPartitions}
+		reads := []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.DescribeLogDirs, kmsg.DescribeTopicPartitions, kmsg.DescribeConfigs}
 		var requests atomic.Int32
 		f.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
 			if requests.Add(1); !slices.Contains(reads, kmsg.Key(r.Key())) {
