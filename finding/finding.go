@@ -110,6 +110,9 @@ type Finding struct {
 	Listed bool
 	// Unrepairable: the inputs lack what a repair of it needs, so no plan is worth suggesting.
 	Unrepairable bool
+	// HarmsStart marks the exception among the findings that usually need nothing before a start, such as a damaged index that
+	// a tiered log would upload.
+	HarmsStart bool `cbor:",omitempty"`
 }
 
 // AddFile adds a file to Files unless it is there.

@@ -15,6 +15,30 @@ import (
 	"kafsck/replica"
 )
 
+// markExceptions marks the findings that need something before the start of this log, although their kind usually does not.
+func markExceptions(c *model.Copy, s check.Subject, load check.Loader, list []finding.Finding) {
+	for f := range lists.Pointers(list) {
+		switch needs.ExceptionOf(f.Code) {
+		case needs.IfTiered:
+			f.HarmsStart = s.Extent.Remote.IsPossible()
+		case needs.IfRecoveryFails:
+			f.HarmsStart = c.State == replica.Live && mayFailRecovery(c, load())
+		}
+	}
+}
+
+// mayFailRecovery reports whether the start may fail on a log, or shorten it. loaded is nil if that could not be predicted.
+func mayFailRecovery(c *model.Copy, loaded *broker.Loaded) bool {
+	if c.Log.Partition.LogDir.InUse() { // the steps stop it cleanly, so its start recovers no log
+		return false
+	}
+	return loaded == nil || isShortenedOrFails(c, loaded)
+}
+
+func isShortenedOrFails(c *model.Copy, loaded *broker.Loaded) bool {
+	return loaded.Outcome != broker.OK || loaded.LogEndOffset < c.Log.LogEndOffset
+}
+
 // effectOfStart says what a plain start does to a replica with some findings. It predicts the start only for damaged bytes.
 func effectOfStart(c *model.Copy, load check.Loader, list []finding.Finding) (effect model.AtStart) {
 	cutsBatches := false
@@ -51,7 +75,7 @@ func dropsRecords(c *model.Copy, load check.Loader) bool {
 	if loaded == nil {
 		return len(c.Log.Damage(true)) > 0
 	}
-	return loaded.Outcome != broker.OK || loaded.LogEndOffset < c.Log.LogEndOffset
+	return isShortenedOrFails(c, loaded)
 }
 
 // isCutOff reports whether the start truncates a log at its first damage.

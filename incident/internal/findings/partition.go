@@ -53,6 +53,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			check.Epochs(c.Log, s, differences[c]),
 		))
 		reportRemovedFromCompacted(p, c, own)
+		markExceptions(c, s, load, own)
 		if !inc.Options.FilesOnly {
 			own = afterStart(inc, p, c, s, load, gradeByLoad(p, c, load, own))
 		}

@@ -20,11 +20,25 @@ const (
 	Decision
 )
 
+// Exception is the only case in which some findings need anything. Whoever raises one sets Finding.HarmsStart in that case.
+type Exception uint8
+
+// The exceptions.
+const (
+	// IfTiered means that the log may have remote storage.
+	IfTiered Exception = iota + 1
+	// IfRecoveryFails means that the start fails on the log, or drops records from it.
+	IfRecoveryFails
+)
+
+// ExceptionOf returns the exception of a code, or 0 if its need always applies.
+func ExceptionOf(code finding.Code) Exception { return exceptions[code] }
+
 // Of returns the need of a finding. A code that the table lacks needs a decision, because a start needs proof.
 func Of(f *finding.Finding) Need {
 	r, isKnown := table[f.Code]
 	switch {
-	case f.Severity == finding.Note:
+	case f.Severity == finding.Note, ExceptionOf(f.Code) != 0 && !f.HarmsStart:
 		return None
 	case !isKnown:
 		return Decision

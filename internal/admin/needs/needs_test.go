@@ -43,3 +43,23 @@ func TestNeedOfAFinding(t *testing.T) {
 		}
 	}
 }
+
+func TestSomeFindingsNeedSomethingOnlyByException(t *testing.T) {
+	for _, c := range []struct {
+		code     finding.Code
+		severity finding.Severity
+		want     Need
+	}{
+		{finding.ProducerSnapshotCorrupt, finding.Warning, Repair},
+		{finding.LogStartNegative, finding.Warning, Repair},
+		{finding.InnerRecordInvalid, finding.Damage, Refetch},
+		{finding.TransactionMarkerInvalid, finding.Damage, Refetch},
+	} {
+		f := finding.Finding{Code: c.code, Severity: c.severity}
+		usual := Of(&f)
+		f.HarmsStart = true
+		if got := Of(&f); usual != None || got != c.want {
+			t.Errorf("%s has the need %d, and %d by exception; want none, and %d", c.code, usual, got, c.want)
+		}
+	}
+}

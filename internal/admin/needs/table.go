@@ -16,6 +16,21 @@ var (
 	decisionIfDamage = row{None, Decision}
 )
 
+// exceptions has the codes whose row applies only in one case. Otherwise they need nothing.
+var exceptions = map[finding.Code]Exception{
+	// The broker replaces or ignores these, but it uploads snapshots and indexes as they are, and trusts the start of a tiered log.
+	finding.IndexMisaligned:         IfTiered,
+	finding.IndexSpanMissing:        IfTiered,
+	finding.ProducerSnapshotCorrupt: IfTiered,
+	finding.LogStartNegative:        IfTiered,
+
+	// The CRC is valid, so the leader has the same bytes, and a refetch brings them back.
+	finding.InnerRecordInvalid:       IfRecoveryFails,
+	finding.BatchCodecUnknown:        IfRecoveryFails,
+	finding.LZ4HeaderChecksumWrong:   IfRecoveryFails,
+	finding.TransactionMarkerInvalid: IfRecoveryFails,
+}
+
 // table has a row for each code that can be more than a note.
 var table = map[finding.Code]row{
 	// The bytes of a segment.
@@ -29,7 +44,7 @@ var table = map[finding.Code]row{
 	finding.EpochOutOfLine:           refetch,
 	finding.DuplicateOffsets:         refetch,
 	finding.BatchBelowSegment:        refetch,
-	finding.InnerRecordInvalid:       refetch,
+	finding.InnerRecordInvalid:       refetchIfDamage,
 	finding.BatchCodecUnknown:        refetchIfDamage,
 	finding.LZ4HeaderChecksumWrong:   refetchIfDamage,
 	finding.TransactionMarkerInvalid: refetchIfDamage,
@@ -107,7 +122,7 @@ var table = map[finding.Code]row{
 	finding.LogStartNegative:                     repair,
 	finding.CleanerPositionOutOfRange:            repair,
 	finding.CleanerCheckpointForForeignPartition: repair,
-	finding.RemoteIndexCacheCorrupt:              repair,
+	finding.RemoteIndexCacheCorrupt:              none,
 	finding.ForeignDirectory:                     repair,
 	finding.DuplicatePartitionDirs:               repair,
 	finding.BootstrapCheckpointDamaged:           repair,
