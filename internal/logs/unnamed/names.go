@@ -22,6 +22,8 @@ type partition struct {
 	topicID     wire.UUID // zero if it is not known
 	// lines are its offsets in the checkpoints.
 	lines []int64
+	// flushed is its recovery point, or nil if the log directory has none.
+	flushed *int64
 }
 
 // namer matches the contents of a lost+found with what a place lacks.
@@ -86,6 +88,9 @@ func (n *namer) findMissing(exists map[string]bool) {
 			}
 			if p := byName[fmt.Sprint(e.Topic, "-", e.Partition)]; p != nil {
 				p.lines = append(p.lines, e.Offset)
+				if n.isRecoveryPoints(f) {
+					p.flushed = &e.Offset
+				}
 			}
 		}
 	}
@@ -123,6 +128,10 @@ func (n *namer) checkpoints() []*checkpoint.OffsetFile {
 		}
 	}
 	return files
+}
+
+func (n *namer) isRecoveryPoints(f *checkpoint.OffsetFile) bool {
+	return n.Dir != nil && n.Dir.RecoveryPoints != nil && n.Dir.RecoveryPoints.OffsetFile == f
 }
 
 // logs names all that was found.
@@ -179,10 +188,22 @@ func (n *namer) free() []*partition {
 func (n *namer) nameInTopic(topic string, pieces []*piece) {
 	candidates := lists.Filter(n.missing, func(p *partition) bool { return p.topic == topic })
 	if len(pieces) == 1 && len(candidates) == 1 {
-		n.names[pieces[0]] = candidates[0]
+		n.match(pieces, candidates, n.fitsRecoveryPoint)
 	} else if !n.match(pieces, candidates, endsAtLine) {
 		n.match(pieces, candidates, rollsAtLine)
 	}
+}
+
+// fitsRecoveryPoint rules out a log that an earlier check of the file system has left there. A partition had at least what
+// it had flushed, and after a clean shutdown no more than that.
+func (n *namer) fitsRecoveryPoint(p *piece, to *partition) bool {
+	switch {
+	case to.flushed == nil:
+		return true
+	case n.Dir.CleanShutdown:
+		return p.to == *to.flushed
+	}
+	return p.to >= *to.flushed
 }
 
 // endsAtLine holds after a clean shutdown, and for a partition that was idle.
@@ -232,7 +253,8 @@ func (n *namer) onlyLog(pieces []*piece) *piece {
 		joined.segments = append(joined.segments, p.segments...)
 		joined.to = p.to
 	}
-	if len(n.found.topicIDs[free[0].topicID]) == 0 && !endsAtLine(joined, free[0]) {
+	hasTopicID := len(n.found.topicIDs[free[0].topicID]) > 0 && n.fitsRecoveryPoint(joined, free[0])
+	if !hasTopicID && !endsAtLine(joined, free[0]) {
 		return nil
 	}
 	return joined
