@@ -92,7 +92,11 @@ type StartedDir struct {
 	Partitions []*StartedPartition
 
 	failed bool // a checkpoint file has reported an IOException before the partitions are loaded
+	// isUnreported is set if the directory serves no replica, but the broker does not count it as failed.
+	isUnreported bool
 }
+
+func (d *StartedDir) isReportedOffline() bool { return d.Outcome != OK && !d.isUnreported }
 
 // StartedPartition is what becomes of one partition directory.
 type StartedPartition struct {
@@ -175,8 +179,9 @@ func (s *starter) abort(where, format string, args ...any) {
 
 // offline takes a log directory out of service. The first reason counts.
 func (d *StartedDir) offline(where, format string, args ...any) {
-	if d.Outcome == OK {
+	if !d.isReportedOffline() {
 		d.Outcome, d.Where, d.Why = DirOffline, where, fmt.Sprintf(format, args...)
+		d.isUnreported = false
 	}
 }
 

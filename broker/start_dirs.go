@@ -38,18 +38,26 @@ func (s *starter) checkpoint(d *StartedDir, f *logdir.CheckpointFile, means stri
 
 // highWatermarks judges replication-offset-checkpoint, which is read when the first partition of the
 // directory becomes leader or follower, and then fails every one of them (LazyOffsetCheckpoints).
+// Only an IOException also reports the directory as failed.
 func (s *starter) highWatermarks(d *StartedDir) {
 	f := d.LogDir.HighWatermarks
 	if f == nil || f.Malformed == nil || s.Outcome == BrokerAborts {
 		return
 	}
-	for _, sp := range d.Partitions {
-		loads := sp.Err != nil || sp.Loaded != nil && sp.Loaded.Outcome == OK // a replica that was not read fails in one way or the other
-		if st := sp.Partition.State; (st == logdir.Live || st == logdir.Future) && loads {
-			d.offline(f.File.Path, "%s is malformed, so no replica in this directory can become leader or follower: %s", f.File.Name, f.Malformed)
-			return
-		}
+	const effect = "%s is malformed, so no replica in this directory can become leader or follower%s: %s"
+	switch {
+	case !slices.ContainsFunc(d.Partitions, needsHighWatermark):
+	case s.ioError(f.Malformed):
+		d.offline(f.File.Path, effect, f.File.Name, "", f.Malformed)
+	case d.Outcome == OK:
+		d.offline(f.File.Path, effect, f.File.Name, ", although the broker keeps running and reports no offline directory", f.Malformed)
+		d.isUnreported = true
 	}
+}
+
+func needsHighWatermark(sp *StartedPartition) bool {
+	loads := sp.Err != nil || (sp.Loaded != nil && sp.Loaded.Outcome == OK) // a replica that was not read fails in one way or the other
+	return loads && (sp.Partition.State == logdir.Live || sp.Partition.State == logdir.Future)
 }
 
 // cleanerOffsets judges cleaner-offset-checkpoint, which the cleaner reads as soon as it runs, even
@@ -216,9 +224,13 @@ func (s *starter) settle() {
 	for _, d := range out.Dirs {
 		s.highWatermarks(d)
 		s.cleanerOffsets(d)
-		if d.Outcome != OK && out.Outcome == OK {
-			out.Outcome, out.Where, out.Why = DirOffline, d.Where, d.Why
-		}
+	}
+	failed, hasFailed := lists.Find(out.Dirs, (*StartedDir).isReportedOffline)
+	if !hasFailed {
+		failed, hasFailed = lists.Find(out.Dirs, func(d *StartedDir) bool { return d.Outcome != OK })
+	}
+	if hasFailed && out.Outcome == OK {
+		out.Outcome, out.Where, out.Why = DirOffline, failed.Where, failed.Why
 	}
 	for _, d := range out.Dirs {
 		for _, sp := range d.Partitions {
@@ -295,14 +307,14 @@ func (s *Started) Reason() string { return sentence(s.Where, s.Why) }
 // directory or, since 3.7, the one with the metadata log (ReplicaManager.handleLogDirFailure).
 func (s *Started) Stops() bool {
 	return s.Outcome == BrokerAborts || s.LastDir() ||
-		!s.Version.Before(3, 7) && slices.ContainsFunc(s.Dirs, func(d *StartedDir) bool { return d.Outcome != OK && d.Metadata != nil })
+		!s.Version.Before(3, 7) && slices.ContainsFunc(s.Dirs, func(d *StartedDir) bool { return d.isReportedOffline() && d.Metadata != nil })
 }
 
 // LastDir reports whether no log directory stays in service: then the broker stops although nothing
 // aborted its start.
 func (s *Started) LastDir() bool {
 	for _, d := range s.Dirs {
-		if d.Outcome == OK {
+		if !d.isReportedOffline() {
 			return false
 		}
 	}

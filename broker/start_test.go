@@ -11,6 +11,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 )
 
@@ -216,6 +217,29 @@ func TestStartWithZooKeeper(t *testing.T) {
 		}
 		if s := startOne(t, broker.StartOptions{}, root); s.ZooKeeper {
 			t.Errorf("%s: Kafka 4 knows no ZooKeeper", dir)
+		}
+	}
+}
+
+// A broker of Kafka 4.4.0 kept running with a high watermark that is no number, but its replicas never fetched.
+func TestStartWithMalformedHighWatermarks(t *testing.T) {
+	const (
+		badNumber = " ; file replication-offset-checkpoint hex=300a310a74203020780a" // the line is "t 0 x"
+		badLine   = " ; file replication-offset-checkpoint hex=300a310a740a"
+		badClean  = " ; file cleaner-offset-checkpoint hex=300a310a740a"
+		log       = " ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch"
+	)
+	for _, x := range []struct {
+		rule, files string
+		stops       bool
+	}{
+		{"A number that does not parse leaves the directory online", badNumber, false},
+		{"A malformed line takes it offline", badLine, true},
+		{"So does one in another checkpoint", badNumber + badClean, true},
+	} {
+		s := startOne(t, broker.StartOptions{}, logtest.Dir(t, "broker 1"+x.files+log))
+		if s.Outcome != broker.DirOffline || s.Stops() != x.stops {
+			t.Errorf("%s: the outcome is %s, and the broker stops: %v (%s)", x.rule, s.Outcome, s.Stops(), s.Why)
 		}
 	}
 }

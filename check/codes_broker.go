@@ -16,7 +16,7 @@ var logDirCodes = inScope(ScopeLogDir, []Code{
 	{Code: finding.WatermarkFileMalformed, Plan: warning, Severities: severities(note, warning, damage), When: "a note if the file is missing; a warning if it only has duplicate lines",
 		Meaning:  "replication-offset-checkpoint cannot be parsed, so its high watermarks are not used as evidence.",
 		How:      "A power cut, a full disk or a manual edit. Duplicate lines mean that two tools wrote the file.",
-		Kafka:    "Takes the log directory offline when it first reads the file, shortly after startup. Duplicate lines are harmless; the last one applies.",
+		Kafka:    "Takes the log directory offline when it first reads the file, shortly after startup. If a number does not parse, the directory stays online, but none of its replicas can lead or fetch. Duplicate lines are harmless; the last one applies.",
 		Do:       "kafsck repair FILE rebuilds the file from its readable lines, and kafsck dump shows its contents. A partition without a line gets its log start offset as the high watermark.",
 		DoByHand: "kafsck dump shows the file. A partition without a line gets its log start offset as the high watermark."},
 	{Code: finding.RecoveryPointFileMalformed, Plan: warning, Severities: severities(warning, damage), When: "damage if it takes the log directory offline", Meaning: "recovery-point-offset-checkpoint cannot be parsed, or lists a partition twice.",

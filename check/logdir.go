@@ -125,7 +125,7 @@ const queuedAsFailed = " The log directory goes offline later in the startup, wh
 
 var checkpointFiles = []checkpointFile{
 	{"replication-offset-checkpoint", finding.WatermarkFileMalformed, damage, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.HighWatermarks },
-		"Takes the log directory offline when the file is first read.", "Fails every partition of the log directory when the file is first read."},
+		"Takes the log directory offline when the file is first read.", "Keeps running with the log directory online, but none of its replicas can lead or fetch."},
 	{"recovery-point-offset-checkpoint", finding.RecoveryPointFileMalformed, warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.RecoveryPoints },
 		"Warns and treats all recovery points as 0: an unclean start scans every segment." + queuedAsFailed, "Warns and treats all recovery points as 0: an unclean start scans every segment."},
 	{"log-start-offset-checkpoint", finding.LogStartFileMalformed, warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.LogStarts },

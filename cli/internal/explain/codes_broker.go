@@ -23,7 +23,7 @@ var brokerGroups = []group{
 	startHeadlines(),
 	{"outcome of a start", "broker.Outcome", []entry{
 		{"ok", "The broker loads the log."},
-		{"log-dir-offline", "The broker takes the log directory offline. A broker with only one log directory stops."},
+		{"log-dir-offline", "The broker takes the log directory offline. A broker with only one log directory stops. If a high watermark is not a number, the broker keeps running, but serves no replica of that directory."},
 		{"broker-aborts", "The broker fails to start."},
 		{"stray", "The broker renames the directory to -stray and does not serve it."},
 		{"deleted", "The broker deletes this -delete directory."},
