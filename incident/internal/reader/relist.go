@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
-	"kafsck/logdir"
+	"kafsck/internal/logs/listing"
 )
 
 // Attempts is how often a partition is read if a running broker keeps replacing its files.
-const Attempts = 4
+const Attempts = listing.Attempts
 
 // Replaced reports whether reading a partition has failed, and a running broker has replaced some of its files since.
 func Replaced(p *model.Partition) bool {
@@ -33,13 +33,8 @@ func listAgain(dirs []model.ReplicaDir) []model.ReplicaDir {
 	list := slices.Clone(dirs)
 	replaced := false
 	for i, m := range dirs {
-		logDir := m.Dir.LogDir
-		if !logDir.Live || logDir.Partial || m.Dir.Collected != nil {
-			continue
-		}
-		now, _ := m.Dir.Relist(logDir.FS) // after an error it is incomplete, or the next read reports the file
-		if !now.Incomplete && now.TopicID == m.Dir.TopicID {
-			replaced = replaced || m.Dir.Incomplete || hasReplaced(m.Dir, now)
+		if now, isReplaced := listing.Again(m.Dir); now != m.Dir {
+			replaced = replaced || isReplaced
 			list[i].Dir = now
 			list[i].FirstListing = cmp.Or(m.FirstListing, m.Dir)
 		}
@@ -48,18 +43,4 @@ func listAgain(dirs []model.ReplicaDir) []model.ReplicaDir {
 		return nil
 	}
 	return list
-}
-
-// hasReplaced reports whether a file is gone or has shrunk, which appends cannot explain.
-func hasReplaced(before, now *logdir.Partition) bool {
-	sizes := map[string]int64{}
-	for f := range now.AllFiles() {
-		sizes[f.Name] = f.Size
-	}
-	for f := range before.AllFiles() {
-		if size, exists := sizes[f.Name]; !exists || size < f.Size {
-			return true
-		}
-	}
-	return false
 }

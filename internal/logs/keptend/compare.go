@@ -5,8 +5,10 @@ import (
 	"errors"
 	"math"
 
+	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/listing"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -24,19 +26,23 @@ type ownLog struct {
 }
 
 func ownLogOf(p *logdir.Partition) *ownLog {
+	return ownLogWith(p, p.LogDir.LogStarts, p.LogDir.CleanerOffsets)
+}
+
+func ownLogWith(p *logdir.Partition, logStarts, cleanerOffsets *logdir.CheckpointFile) *ownLog {
 	l := &ownLog{Segments: SegmentsOf(p), dir: p, epochs: EpochsOf(p)}
 	if len(l.Segments) > 0 {
 		l.start = l.Segments[0].BaseOffset
 	}
 	l.deletedBelow = l.start
-	if offset, ok := p.LogDir.LogStarts.Line(p); ok {
+	if offset, ok := logStarts.Line(p); ok {
 		l.start = max(l.start, offset)
 		l.deletedBelow = l.start
 		if len(l.epochs) > 0 { // retention cuts this file together with the log, unless the log is tiered
 			l.deletedBelow = min(l.start, max(offset, l.epochs[0].StartOffset))
 		}
 	}
-	if offset, ok := p.LogDir.CleanerOffsets.Line(p); ok {
+	if offset, ok := cleanerOffsets.Line(p); ok {
 		l.cleanedTo = offset
 	}
 	return l
@@ -136,11 +142,34 @@ func Compare(ctx context.Context, k *logdir.PrestartLog) *bundle.LogNow {
 	if k.Dir.State != logdir.Live || isEmpty {
 		return nil
 	}
-	now, err := ownLogOf(k.Dir).compare(ctx, k)
+	dir := k.Dir
+	now, err := ownLogOf(dir).compare(ctx, k)
+	// A running broker may have compacted or deleted segments since they were listed. That looks like a read error, or
+	// like a truncation.
+	for attempt := 1; attempt < listing.Attempts && (err != nil || !now.SameLast); attempt++ {
+		var isReplaced bool
+		if dir, isReplaced = listing.Again(dir); !isReplaced {
+			break
+		}
+		now, err = ownLogWith(dir, reread(dir.LogDir.LogStarts), reread(dir.LogDir.CleanerOffsets)).compare(ctx, k)
+	}
 	if err != nil {
 		return &bundle.LogNow{Error: segment.PlainCause(err).Error()}
 	}
 	return now
+}
+
+// reread returns a checkpoint as it is now, or else as it was. f may be nil.
+func reread(f *logdir.CheckpointFile) *logdir.CheckpointFile {
+	const maxBytes = 64 << 20
+	if f == nil {
+		return nil
+	}
+	text, err := f.File.ReadAll(maxBytes)
+	if err != nil {
+		return f
+	}
+	return &logdir.CheckpointFile{OffsetFile: checkpoint.ParseOffsets(text), File: f.File}
 }
 
 func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.LogNow, error) {
