@@ -14,6 +14,12 @@ type synonym struct {
 	needs, hint string
 }
 
+const (
+	brokerFlags = "b bootstrap-server bootstrap-servers broker-list brokers"
+	// askingCommands are those that can ask a running cluster.
+	askingCommands = "kafsck PATH, kafsck loss, kafsck export, kafsck repair and kafsck recover"
+)
+
 // synonyms are tried in their order.
 var synonyms = []synonym{
 	{"l files-with-matches", "regexp", "each line names its partition, and -c counts the records"},
@@ -29,7 +35,8 @@ var synonyms = []synonym{
 	{"tail", "last", "use --last N"},
 	{"n head tail first last max-count", "limit", "use --times A..B for a period, or --limit N for the rows of each table"},
 	{"file", "files", "give the FILE as an argument, or use --files for the output of kafka-dump-log"},
-	{"b bootstrap-server broker-list brokers", "topic", "leave it out: this command reads a broker's files, so give its log directory as the PATH"},
+	{brokerFlags, "bootstrap-server", "use --bootstrap-server HOST:PORT"},
+	{brokerFlags, "topic", "this command only reads a broker's files, so give its log directory as the PATH. --bootstrap-server is a flag of " + askingCommands},
 	{"since until from to time", "times", "use --times A..B, A.. or ..B. It takes dates and times (UTC), and no durations: --times '2026-11-30 08:33..'"},
 	{"isolation-level", "committed", "use --committed for read_committed"},
 	{"from-beginning e C", "offsets", "leave it out: each log is read from its beginning to its end"},

@@ -161,7 +161,7 @@ func newFlags(o *options) *pflag.FlagSet {
 func (o *options) usage() string { return fmt.Sprintf(about, o.flags.FlagUsagesWrapped(100)) }
 
 var (
-	addressPattern = regexp.MustCompile(`^(?:[A-Za-z_]+://)?((?:[A-Za-z0-9_.-]+|\[[0-9A-Za-z:.%]+\]):([0-9]{1,5}))$`)
+	addressPattern = regexp.MustCompile(`^(?:[0-9A-Za-z%._-]+://)?((?:[A-Za-z0-9_.-]+|\[[0-9A-Za-z:.%]+\]):([0-9]{1,5}))$`)
 	topicPattern   = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 )
 
