@@ -14,6 +14,9 @@ type FullDisk struct {
 	Line string
 	// Freed is set if the directory has room again, and the broker has not been started since.
 	Freed bool
+	// OwnBytes is the size of kafsck's own files there. HasUnfinishedRepair is set if a repair still needs some of them.
+	OwnBytes            int64
+	HasUnfinishedRepair bool
 }
 
 // Stops reports whether the broker cannot run until space is freed.
@@ -46,8 +49,22 @@ func (x FullDisk) Finding() finding.Finding {
 	case x.Dir.Space.Shared:
 		f.Summary += "; it holds several brokers, so ignore this if they are copies"
 	}
+	if x.OwnBytes > 0 && !x.Freed {
+		f.Summary += "; kafsck's own backups and kept ends take " + words.Bytes(x.OwnBytes)
+		f.Next = OwnFiles(x.OwnBytes, x.HasUnfinishedRepair) + " " + Next(finding.DiskFull)
+	}
 	if x.Line != "" {
 		f.Evidence = []finding.Evidence{{Claim: x.Line + ": No space left on device"}}
 	}
 	return f
+}
+
+// OwnFiles says how much kafsck's own files take, and when they may be deleted.
+func OwnFiles(bytes int64, hasUnfinishedRepair bool) string {
+	size := "kafsck's own files take " + words.Bytes(bytes) + ". "
+	if hasUnfinishedRepair {
+		return size + "Leave them where they are until the unfinished repair has been repeated or undone."
+	}
+	return size + "They may have the only copy of some records. Delete them once the broker is in sync, and a verdict without --quick finds no loss. " +
+		"Until then you can move them to another disk, where kafsck no longer finds them by itself."
 }

@@ -269,3 +269,34 @@ func TestUsagePrintsDeletingCommandsOnlyForNamedTopics(t *testing.T) {
 		}
 	}
 }
+
+func TestUsageNamesAndCountsTheFilesOfKafsck(t *testing.T) {
+	root := logtest.Dir(t, "broker 1 dir=data version=0 ; topic t-0 ; segment 0 ; batch records=5 ; hw 2 ; file leader-epoch-checkpoint text=junk")
+	dir := filepath.Join(root, "data")
+	for _, args := range [][]string{{"repair", "--yes", dir}, {"prestart", dir}} {
+		if code, stdout, stderr := kafsck(args...); code > 1 {
+			t.Fatalf("%v: exit code %d\n%s%s", args, code, stdout, stderr)
+		}
+	}
+	disk := usageLines(t, -1, dir)["usage-disk"][0]
+	if want := bytesBelow(t, root); disk["bytes"] != want {
+		t.Errorf("the disk has %s bytes, want %s", disk["bytes"], want)
+	}
+	var backups, ends int
+	for _, entry := range disk["ownFiles"].([]any) {
+		switch own := entry.(map[string]any); {
+		case own["unfinished"] == true:
+			t.Errorf("%s counts as unfinished", own["path"])
+		case own["backup"] == true:
+			backups++
+		default:
+			ends++
+		}
+	}
+	if backups != 1 || ends == 0 {
+		t.Errorf("%d backups and %d files of prestart are named, want both kinds", backups, ends)
+	}
+	if _, text, _ := kafsck("usage", dir); !strings.Contains(text, dir+".kafsck-") {
+		t.Errorf("the text does not name the backup:\n%s", text)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/ownfiles"
 	"kafsck/internal/logs/stored"
 	"kafsck/logdir"
 )
@@ -19,11 +20,13 @@ type Sizes struct {
 	Leftovers    int64 `json:"leftovers"`
 	Metadata     int64 `json:"metadata"`
 	Other        int64 `json:"other"`
+	// Kafsck is the size of Disk.Own.
+	Kafsck int64 `json:"kafsck"`
 }
 
 // Total is the size of all files.
 func (s Sizes) Total() int64 {
-	return s.Records + s.Indexes + s.Preallocated + s.Leftovers + s.Metadata + s.Other
+	return s.Records + s.Indexes + s.Preallocated + s.Leftovers + s.Metadata + s.Other + s.Kafsck
 }
 
 // Used is Total without the preallocated bytes, which on a running broker can exceed the size of
@@ -31,7 +34,7 @@ func (s Sizes) Total() int64 {
 func (s Sizes) Used() int64 { return s.Total() - s.Preallocated }
 
 func (s *Sizes) add(x Sizes) {
-	*s = Sizes{s.Records + x.Records, s.Indexes + x.Indexes, s.Preallocated + x.Preallocated, s.Leftovers + x.Leftovers, s.Metadata + x.Metadata, s.Other + x.Other}
+	*s = Sizes{s.Records + x.Records, s.Indexes + x.Indexes, s.Preallocated + x.Preallocated, s.Leftovers + x.Leftovers, s.Metadata + x.Metadata, s.Other + x.Other, s.Kafsck + x.Kafsck}
 }
 
 // LeftoverKind says why files are no longer part of a log.
@@ -68,6 +71,7 @@ type Disk struct {
 	Sizes     Sizes
 	DueBytes  int64
 	Leftovers []*Leftover
+	Own       []ownfiles.Entry
 	// Unmeasured are the subdirectories that could not be listed, such as a lost+found that belongs
 	// to root.
 	Unmeasured []string
@@ -79,7 +83,8 @@ type Disk struct {
 
 // newDisk measures the files of a log directory that belong to no partition.
 func newDisk(node *Node, d *logdir.LogDir) *Disk {
-	disk := &Disk{Node: node, Dir: d}
+	disk := &Disk{Node: node, Dir: d, Own: ownfiles.Of(d)}
+	disk.Sizes.Kafsck = ownfiles.Bytes(disk.Own)
 	for f := range d.AllFiles() {
 		disk.Sizes.Other += disk.sizeOf(f)
 	}

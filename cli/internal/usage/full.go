@@ -79,7 +79,7 @@ func (d *Disk) sharesSpace(o *Disk) bool {
 // limits on the largest topics. Only a size limit stays effective if clients write faster than before.
 func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 	space, shared := d.Dir.Space, lists.Filter(r.Disks, d.sharesSpace)
-	ours := sum(shared, func(o *Disk) int64 { return o.Sizes.Used() - o.Sizes.Other })
+	ours := sum(shared, func(o *Disk) int64 { return o.Sizes.Used() - o.Sizes.Other - o.Sizes.Kafsck })
 	own := lists.Filter(shared, func(o *Disk) bool { return o.Node == d.Node })
 	here, leftovers := func(x *Replica) bool { return slices.Contains(own, x.Disk) }, sum(own, (*Disk).movableLeftovers)
 	room.Unneeded += leftovers + sum(lists.Filter(r.Replicas, here), (*Replica).movableBytes)

@@ -39,6 +39,14 @@ type diskLine struct {
 	ByKind     Sizes             `json:"byKind"`
 	DueBytes   int64             `json:"dueBytes"`
 	Unmeasured []string          `json:"unmeasured"`
+	OwnFiles   []ownFile         `json:"ownFiles"`
+}
+
+type ownFile struct {
+	Path         string `json:"path"`
+	Bytes        int64  `json:"bytes"`
+	IsBackup     bool   `json:"backup"`
+	IsUnfinished bool   `json:"unfinished"`
 }
 
 type leftoverLine struct {
@@ -77,7 +85,11 @@ func (r *Report) WriteJSON(j *report.JSON) {
 	}
 	for _, d := range r.Disks {
 		id := jsonline.BrokerOf(d.Node.Ref)
-		j.Line(diskLine{"usage-disk", id, d.Dir.Path, d.Sizes.Total(), d.Sizes, d.DueBytes, jsonline.OrEmpty(d.Unmeasured)})
+		own := []ownFile{}
+		for _, e := range d.Own {
+			own = append(own, ownFile(e))
+		}
+		j.Line(diskLine{"usage-disk", id, d.Dir.Path, d.Sizes.Total(), d.Sizes, d.DueBytes, jsonline.OrEmpty(d.Unmeasured), own})
 		for _, l := range d.Leftovers {
 			j.Line(leftoverLine{"usage-leftover", l.Dir.Name(), id, l.Dir.Dir, string(l.Kind), l.Bytes, l.Movable()})
 		}

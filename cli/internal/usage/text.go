@@ -52,6 +52,7 @@ func (r *Report) Text(v View) []string {
 	for _, l := range tries {
 		b := slices.Clone(head)
 		p.disks(&b, l.disks)
+		p.ownFiles(&b, l.disks)
 		p.logs(&b, l.rows)
 		p.whyKept(&b, l.reasons)
 		if r.Steps == nil {
@@ -183,12 +184,12 @@ func size(n int64) string { return words.If(n == 0, "-", words.Bytes(n)) }
 func (p *printer) disks(b *narrate.Blocks, limit int) {
 	disks := slices.Clone(p.Disks)
 	largestFirst(disks, (*Disk).used)
-	t := narrate.Table{Header: []string{"LOG DIRECTORY", "BROKER", ">SIZE", ">RECORDS", ">INDEXES", ">LEFTOVERS", ">METADATA", ">OTHER", ">DUE", ">PREALLOCATED"}, Limit: limit, More: "… and %s more (--full)"}
+	t := narrate.Table{Header: []string{"LOG DIRECTORY", "BROKER", ">SIZE", ">RECORDS", ">INDEXES", ">LEFTOVERS", ">METADATA", ">OTHER", ">KAFSCK", ">DUE", ">PREALLOCATED"}, Limit: limit, More: "… and %s more (--full)"}
 	var foreign *Disk
 	var unmeasured []string
 	for _, d := range disks {
 		s := d.Sizes
-		t.Add(p.Typed(d.Dir.Path), d.Node.Ref.Name, size(s.Used()), size(s.Records), size(s.Indexes), size(s.Leftovers), size(s.Metadata), size(s.Other), size(d.DueBytes), size(s.Preallocated))
+		t.Add(p.Typed(d.Dir.Path), d.Node.Ref.Name, size(s.Used()), size(s.Records), size(s.Indexes), size(s.Leftovers), size(s.Metadata), size(s.Other), size(s.Kafsck), size(d.DueBytes), size(s.Preallocated))
 		if foreign == nil && d.foreignBytes > s.Used()/20 {
 			foreign = d
 		}
@@ -207,7 +208,7 @@ func (p *printer) disks(b *narrate.Blocks, limit int) {
 
 // narrowed leaves out the columns that matter least while the table of disks is wider than the terminal.
 func (p *printer) narrowed(t narrate.Table) narrate.Table {
-	for _, column := range []string{">OTHER", ">METADATA", ">INDEXES", ">PREALLOCATED"} {
+	for _, column := range []string{">KAFSCK", ">OTHER", ">METADATA", ">INDEXES", ">PREALLOCATED"} {
 		var b narrate.Blocks
 		b.Table(0, t)
 		isWide := slices.ContainsFunc(terminal.Render(b), func(line string) bool { return visible.Width(line) > words.Width() })
@@ -375,7 +376,8 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 		return b
 	}
 	if len(parts) == 0 {
-		b.Text(0, "If a broker is too full to start, enlarge its volume: no file can be moved away safely.%s %s", unproved, keep)
+		ofKafka := words.When(slices.ContainsFunc(p.Disks, func(d *Disk) bool { return len(d.Own) > 0 }), " of Kafka")
+		b.Text(0, "If a broker is too full to start, enlarge its volume: no file%s can be moved away safely.%s %s", ofKafka, unproved, keep)
 		return b
 	}
 	why := ""

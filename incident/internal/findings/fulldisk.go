@@ -6,6 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/logs/ownfiles"
 	"kafsck/logdir"
 	"kafsck/serverlog"
 )
@@ -24,6 +25,9 @@ func FullDisks(inc *model.Inputs) (list []check.FullDisk) {
 					x.Freed = x.Freed || b.IDKnown && slices.Contains(inc.Options.Freed, b.ID) && !d.Space.Full()
 				}
 				if d == failed || d.Space.Full() {
+					own := ownfiles.Of(d)
+					x.OwnBytes = ownfiles.Bytes(own)
+					x.HasUnfinishedRepair = ownfiles.HasUnfinished(own)
 					list = append(list, x)
 				}
 			}
