@@ -4,10 +4,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"kafsck/internal/testing/historytest"
 )
 
 // isForJudge reports whether a line of a script is no event.
-func isForJudge(line string) bool { return isOperatorLine(line) || strings.HasPrefix(line, "faults ") }
+func isForJudge(line string) bool {
+	verb, _, _ := strings.Cut(line, " ")
+	return slices.Contains([]string{"operator", "faults", beforeStart, afterStart}, verb)
+}
 
 // hasSingleFault reports whether a script says that it has no fault, or one.
 func hasSingleFault(script []string) bool {
@@ -28,6 +33,7 @@ func saying(kind, pattern string) func(*operator) bool {
 
 var realChoices = []choice{
 	{"One disk cannot show what is lost after an unclean election, or who may start while the others are down too.", needsOtherDisks},
+	{"The cluster shows that the start has to wait for another node, or for another disk.", awaitsOthers},
 	{"The only disk is empty, which is either a dead disk or a missing mount.", asksForOnlyDisk},
 	{"A remote segment of a lost fork may be the last copy of its records, and kafsck cannot fetch it.", saying("manual", `^For remote-segment-not-in-lineage\b`)},
 	{"Only an outage tells a gap in a running broker's log from a segment that was deleted during the copy.", saying("manual", `rounds of copies from running brokers`)},
@@ -42,7 +48,21 @@ func needsOtherDisks(o *operator) bool {
 	asks := o.lastStep.Kind == "add-input" || checksOthers(o.lastStep)
 	othersServe := o.ControllerUp && slices.Equal(o.down(), o.given.Brokers)
 	isCommonCase := othersServe && o.history.UncleanElections == 0 && !o.history.HasLoss()
-	return o.seesOneBroker() && asks && !isCommonCase
+	return o.seesOneBroker() && !o.habit.asks && asks && !isCommonCase
+}
+
+// awaitsOthers holds for the asking operator if a step waits while another node is down, or if a partition has no leader and
+// this broker's copy is damaged or gone.
+func awaitsOthers(o *operator) bool {
+	if !o.habit.asks {
+		return false
+	}
+	areOthersUp := o.ControllerUp && !slices.ContainsFunc(o.down(), func(id int) bool { return id != o.ownBroker() })
+	hasNoIntactLeader := slices.ContainsFunc(o.history.Partitions, func(p *historytest.Partition) bool {
+		own := p.Brokers[o.ownBroker()-1]
+		return !p.Serving && (own.Damaged || !own.HasLog())
+	})
+	return hasNoIntactLeader || (waits(o.lastStep) && !areOthersUp)
 }
 
 // wantRealChoice is the law that the steps reach their end after one fault.

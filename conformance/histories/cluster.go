@@ -49,7 +49,7 @@ func (w *worker) open(script []string, disks string) (*cluster, error) {
 	c := &cluster{w: w, disks: disks}
 	// Nobody looks at the disks before the controller has noticed a dead broker.
 	events := append(slices.DeleteFunc(slices.Clone(script), isForJudge), "wait 12")
-	return c, w.askKafka(request{Verb: "open", Dir: disks, Script: events}, &c.status)
+	return c, w.askKafka(request{Verb: "open", Dir: disks, BeginningMs: beginningOf(script), Script: events}, &c.status)
 }
 
 func (c *cluster) play(events ...string) error {

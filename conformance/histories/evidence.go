@@ -75,7 +75,7 @@ func (o *operator) takeEvidence(folder string) error {
 
 func (o *operator) seesOneBroker() bool {
 	name, _ := habitOf(o.history.Script)
-	return name == "one-broker" && len(o.Brokers) > 1
+	return (name == "one-broker" || name == askingHabit) && len(o.Brokers) > 1
 }
 
 func (o *operator) copyDisks(dir string) error { return copyTree(o.disks, dir) }

@@ -131,7 +131,18 @@ type shortHistory struct {
 	ending string
 }
 
-func members(family string) (all []shortHistory) {
+// member is a history of any family.
+type member interface {
+	fmt.Stringer
+	trial(numbers uint64) *trial
+}
+
+func familyNames() []string { return append(slices.Collect(maps.Keys(families)), askingHabit) }
+
+func members(family string) (all []member) {
+	if family == askingHabit {
+		return askingMembers()
+	}
 	for _, l := range layouts {
 		for _, c := range families[family](l) {
 			if l.brokers == 1 && c.has(needsReplicas) {
@@ -172,7 +183,7 @@ func (h shortHistory) trial(numbers uint64) *trial {
 
 // script draws the rest of a history from its name and a seed.
 func (h shortHistory) script(numbers uint64) []string {
-	a := &author{Rand: rand.New(rand.NewPCG(numbers, uint64(crc32.ChecksumIEEE([]byte(h.String()))))), brokers: h.brokers}
+	a := authorOf(h.String(), numbers, h.brokers)
 	replicas := a.some(h.brokers)
 	h.create(a, replicas)
 	events := "WRITE; FILL; clean all; WRITE; wait 70"
@@ -182,18 +193,26 @@ func (h shortHistory) script(numbers uint64) []string {
 	if h.ending == "restarted" || h.ending == "prestart" {
 		events += "; START; WRITE"
 	}
-	first := replicas[:1]
-	for event := range strings.SplitSeq(events, "; ") {
-		h.add(a, strings.NewReplacer("FIRST", first, "LAST", replicas[len(replicas)-1:],
-			"FEW", fmt.Sprint(1+a.IntN(2)), "MANY", fmt.Sprint(3+a.IntN(2)), "ANY", fmt.Sprint(a.IntN(101))).Replace(event))
-	}
+	h.addAll(a, events, replicas)
 	a.add("faults", (len(h.course)+1)/2)
 	if h.ending == "serving" {
-		a.add("operator one-broker", first)
+		a.add("operator one-broker", replicas[:1])
 	} else {
 		a.add("operator", pick(a, "directories", "copies", "bundles"))
 	}
 	return a.script
+}
+
+func authorOf(name string, numbers uint64, brokers int) *author {
+	return &author{Rand: rand.New(rand.NewPCG(numbers, uint64(crc32.ChecksumIEEE([]byte(name))))), brokers: brokers}
+}
+
+// addAll fills in the brokers and the numbers of some events.
+func (h shortHistory) addAll(a *author, events, replicas string) {
+	for event := range strings.SplitSeq(events, "; ") {
+		h.add(a, strings.NewReplacer("FIRST", replicas[:1], "LAST", replicas[len(replicas)-1:],
+			"FEW", fmt.Sprint(1+a.IntN(2)), "MANY", fmt.Sprint(3+a.IntN(2)), "ANY", fmt.Sprint(a.IntN(101))).Replace(event))
+	}
 }
 
 func (h shortHistory) create(a *author, replicas string) {
@@ -242,7 +261,7 @@ func familyTrials(family string, sample int, numbers uint64) (trials []*trial) {
 
 // memberTrial returns the short history of a name, or nil.
 func memberTrial(name string, numbers uint64) *trial {
-	for family := range families {
+	for _, family := range familyNames() {
 		for _, h := range members(family) {
 			if h.String() == name {
 				return h.trial(numbers)

@@ -44,3 +44,23 @@ func TestStoredFailureThatPassesIsReported(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// The laws would also hold if kafsck took every directory for a copy, and moved nothing.
+func TestAskingOperatorMovesThreeLogsAndMeetsTheRestart(t *testing.T) {
+	w := startWorker(t, "")
+	h, err := w.play(memberTrial("rf2min2-elr-txn-damaged-asking-logs3-during", 1).script)
+	must(t, err)
+	_, err = w.checkLoop(h)
+	must(t, err)
+	transcript := string(read(t, h.Scratch+"/transcript.txt"))
+	for _, log := range []string{"orders-0", "payments-0", "__transaction_state-0"} {
+		if !strings.Contains(transcript, "\n  refetch "+log) {
+			t.Errorf("want a move of %s in:\n%s", log, transcript)
+		}
+	}
+	for _, file := range []string{"story-of-loop.txt", "story-of-twin.txt"} {
+		if story := string(read(t, h.Scratch+"/"+file)); !strings.Contains(story, "s stop ") {
+			t.Errorf("want the stop of the leader in %s:\n%s", file, story)
+		}
+	}
+}

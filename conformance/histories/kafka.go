@@ -60,13 +60,14 @@ func startKafka() (*process, error) {
 
 // request is a request to Server.java.
 type request struct {
-	Verb     string      `json:"verb"`
-	Dir      string      `json:"dir,omitempty"`
-	Script   []string    `json:"script,omitempty"`
-	Topic    string      `json:"topic,omitempty"`
-	Records  []resent    `json:"records,omitempty"`
-	Leader   *stoppedLog `json:"leader,omitempty"`
-	Follower *stoppedLog `json:"follower,omitempty"`
+	Verb        string      `json:"verb"`
+	Dir         string      `json:"dir,omitempty"`
+	BeginningMs int64       `json:"beginningMs,omitempty"`
+	Script      []string    `json:"script,omitempty"`
+	Topic       string      `json:"topic,omitempty"`
+	Records     []resent    `json:"records,omitempty"`
+	Leader      *stoppedLog `json:"leader,omitempty"`
+	Follower    *stoppedLog `json:"follower,omitempty"`
 }
 
 // askKafka sends a request, and runs prestart whenever a broker is about to start.

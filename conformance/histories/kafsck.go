@@ -11,25 +11,31 @@ import (
 	"kafsck/internal/testing/historytest"
 )
 
-// kafsckEnv makes --quick skip parts of logs as small as these. More threads would only add to the CPU time.
-var kafsckEnv = append(os.Environ(), "KAFSCK_QUICK_PROBE_BYTES=1", "GOMAXPROCS=1")
+// kafsckEnv makes --quick skip parts of logs as small as these. More threads would only add to the CPU time. The PATH leads
+// to the stand-in for kafsck-restore, and to no real one.
+func (w *worker) kafsckEnv() []string {
+	return append(os.Environ(), "KAFSCK_QUICK_PROBE_BYTES=1", "GOMAXPROCS=1", "PATH="+w.bin)
+}
 
 // residentProgram builds the kafsck of this work tree.
-var residentProgram = sync.OnceValues(func() (string, error) {
-	program, err := filepath.Abs(filepath.Join(target, "resident"))
+var residentProgram = sync.OnceValues(func() (string, error) { return build("../..", "./internal/testing/historytest/resident") })
+
+// build compiles a package of the module in a folder, and returns the program.
+func build(module, pkg string) (string, error) {
+	program, err := filepath.Abs(filepath.Join(target, filepath.Base(pkg)))
 	if err != nil {
 		return "", err
 	}
-	return program, runTool("../..", "go", "build", "-o", program, "./internal/testing/historytest/resident")
-})
+	return program, runTool(module, "go", "build", "-o", program, pkg)
+}
 
-func startResident() (*process, error) {
+func (w *worker) startResident() (*process, error) {
 	program, err := residentProgram()
 	if err != nil {
 		return nil, err
 	}
 	cmd := exec.Command(program)
-	cmd.Env = kafsckEnv
+	cmd.Env = w.kafsckEnv()
 	return startProcess(cmd)
 }
 
@@ -38,16 +44,14 @@ func (w *worker) runResident(c historytest.Command) (out historytest.Output, err
 	return out, err
 }
 
-func runProgram(program string) func(historytest.Command) (historytest.Output, error) {
-	return func(c historytest.Command) (historytest.Output, error) {
-		var stdout, stderr strings.Builder
-		cmd := exec.Command(program, c.Args...)
-		cmd.Dir, cmd.Env = c.Dir, kafsckEnv
-		cmd.Stdout, cmd.Stderr = &stdout, &stderr
-		err := cmd.Run()
-		if _, exited := errors.AsType[*exec.ExitError](err); exited {
-			err = nil
-		}
-		return historytest.Output{Stdout: stdout.String(), Stderr: stderr.String(), Code: cmd.ProcessState.ExitCode()}, err
+func (w *worker) runProgram(c historytest.Command) (historytest.Output, error) {
+	var stdout, stderr strings.Builder
+	cmd := exec.Command(w.program, c.Args...)
+	cmd.Dir, cmd.Env = c.Dir, w.kafsckEnv()
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	err := cmd.Run()
+	if _, exited := errors.AsType[*exec.ExitError](err); exited {
+		err = nil
 	}
+	return historytest.Output{Stdout: stdout.String(), Stderr: stderr.String(), Code: cmd.ProcessState.ExitCode()}, err
 }

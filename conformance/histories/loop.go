@@ -71,6 +71,9 @@ func (o *operator) judgeSteps(loop *historytest.Loop) error {
 	if err != nil {
 		return err
 	}
+	if o.hasStarted {
+		loop.JudgeStart(&o.result, &after)
+	}
 	if loop.Exported, err = o.exported(&after); err != nil {
 		return err
 	}
@@ -101,8 +104,8 @@ func (o *operator) twin() (historytest.Ending, error) {
 	if err != nil {
 		return historytest.Ending{}, err
 	}
-	for _, ids := range o.starts {
-		if err := c.startAll(ids, deleteFile); err != nil {
+	for _, s := range o.starts {
+		if err := c.startAll(s, deleteFile); err != nil {
 			return historytest.Ending{}, err
 		}
 	}
@@ -113,9 +116,15 @@ func (o *operator) twin() (historytest.Ending, error) {
 	return ending, writeLines(filepath.Join(o.history.Scratch, "story-of-twin.txt"), ending.Story[len(o.history.Story):])
 }
 
+// start is a start of some brokers, and the events that happen directly before and after it.
+type start struct {
+	ids           []int
+	before, after []string
+}
+
 // startAll starts the controller and some brokers, and gives those time to catch up.
-func (c *cluster) startAll(ids []int, cure cure) error {
-	if err := c.play("heal all"); err != nil {
+func (c *cluster) startAll(s start, cure cure) error {
+	if err := c.play(slices.Concat([]string{"heal all"}, s.before)...); err != nil {
 		return err
 	}
 	if exists(filepath.Join(c.disks, "controller-9")) {
@@ -123,12 +132,12 @@ func (c *cluster) startAll(ids []int, cure cure) error {
 			return err
 		}
 	}
-	for _, id := range ids {
+	for _, id := range s.ids {
 		if err := c.start(id, cure); err != nil {
 			return err
 		}
 	}
-	return c.play("wait 15")
+	return c.play(slices.Concat(s.after, []string{"wait 15"})...)
 }
 
 // finalRead lets the cluster live on, and then reads each partition from each of its replicas.

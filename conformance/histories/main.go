@@ -27,11 +27,11 @@ type options struct {
 const (
 	fixed        = "fixed"
 	fixedSeeds   = "1-100"
-	fixedScripts = "testdata/[km]*/*.txt"
+	fixedScripts = "testdata/[akm]*/*.txt"
 )
 
 var (
-	seedRange  = regexp.MustCompile(`^(\d+)(?:-(\d+))?$`)
+	seedRange  = regexp.MustCompile(`^(asking-)?(\d+)(?:-(\d+))?$`)
 	familyPart = regexp.MustCompile(`^([a-z]+)(?:/(\d{1,6}))?$`)
 	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|loop)$`)
 )
@@ -52,7 +52,7 @@ func main() {
 	hasBadFlag := o.jobs < 1 || !shapeNames.MatchString(o.shapes) || storesOthers
 	if flag.NArg() == 0 || hasBadFlag {
 		flag.PrintDefaults()
-		log.Fatal("usage: run.sh [FLAG...] fixed|many|FAMILY[/SAMPLE]|NAME|SEED|FIRST-LAST|SCRIPT...")
+		log.Fatal("usage: run.sh [FLAG...] fixed|many|FAMILY[/SAMPLE]|NAME|[asking-]SEED|[asking-]FIRST-LAST|SCRIPT...")
 	}
 	if err := run(flag.Args(), o); err != nil {
 		log.Fatal(err)
@@ -127,7 +127,7 @@ func trialsOf(arg string, numbers uint64) ([]*trial, error) {
 		return allTrials(append(scripts, fixedSeeds), numbers)
 	case arg == many:
 		return allTrials([]string{manySeeds, manyPairs}, numbers)
-	case part != nil && families[part[1]] != nil:
+	case part != nil && slices.Contains(familyNames(), part[1]):
 		sample, err := strconv.Atoi(cmp.Or(part[2], "0"))
 		return familyTrials(part[1], sample, numbers), err
 	case bounds != nil:
@@ -143,14 +143,18 @@ func trialsOf(arg string, numbers uint64) ([]*trial, error) {
 
 // seedTrials takes a match of seedRange.
 func seedTrials(bounds []string) ([]*trial, error) {
-	first, errFirst := strconv.ParseUint(bounds[1], 10, 63)
-	last, errLast := strconv.ParseUint(cmp.Or(bounds[2], bounds[1]), 10, 63)
+	first, errFirst := strconv.ParseUint(bounds[2], 10, 63)
+	last, errLast := strconv.ParseUint(cmp.Or(bounds[3], bounds[2]), 10, 63)
 	if errors.Join(errFirst, errLast) != nil || first > last {
 		return nil, fmt.Errorf("%s is no range of seeds", bounds[0])
 	}
 	var trials []*trial
 	for seed := first; seed <= last; seed++ {
-		trials = append(trials, &trial{name: fmt.Sprint(seed), script: draw(seed)})
+		t := &trial{name: fmt.Sprint(bounds[1], seed), script: draw(seed)}
+		if bounds[1] != "" {
+			t.script = withAskingOperator(t.script)
+		}
+		trials = append(trials, t)
 	}
 	return trials, nil
 }

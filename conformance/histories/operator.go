@@ -17,7 +17,9 @@ type habit struct {
 	isPartial bool
 	// onlyRepairs is set if kafsck prints no steps, so that the starts are the operator's own decision.
 	onlyRepairs bool
-	act         func(o *operator) error
+	// asks is set if kafsck gets the address of the cluster.
+	asks bool
+	act  func(o *operator) error
 }
 
 const defaultHabit = "directories"
@@ -27,6 +29,7 @@ var habits = map[string]habit{
 	"copies":     {act: func(o *operator) error { return o.followOn("copies", o.copyDisks) }},
 	"bundles":    {act: func(o *operator) error { return o.followOn("bundles", o.collectBundles) }},
 	"one-broker": {isPartial: true, act: (*operator).followOnOneBroker},
+	askingHabit:  {isPartial: true, asks: true, act: (*operator).followAsking},
 	"topic":      {isPartial: true, act: (*operator).followOnOneTopic},
 	"file":       {isPartial: true, onlyRepairs: true, act: (*operator).repairNamedFiles},
 	"prestart":   {isPartial: true, onlyRepairs: true, act: (*operator).repairBeforeStart},
@@ -63,8 +66,9 @@ type operator struct {
 
 	given        historytest.Given
 	outputs      []historytest.Output
-	lastStep     step    // the one that is being taken
-	starts       [][]int // the brokers of each start
+	lastStep     step // the one that is being taken
+	starts       []start
+	hasStarted   bool // a step has started the asking operator's broker
 	stated       []historytest.Statement
 	newLogStarts []int
 	result       historytest.Result
@@ -121,14 +125,18 @@ func (o *operator) followOn(folder string, gather func(dir string) error) error 
 	return o.follow("kafsck " + folder)
 }
 
-// followOnOneBroker takes the broker that the script names, or else the first one that is down.
 func (o *operator) followOnOneBroker() error {
-	id, err := strconv.Atoi(o.subject)
+	return o.follow("kafsck " + o.chooseBroker(o.subject))
+}
+
+// chooseBroker takes the broker with an id, or else the first one that is down, and returns its folder.
+func (o *operator) chooseBroker(named string) string {
+	id, err := strconv.Atoi(named)
 	if err != nil || !o.isBroker(id) {
 		id = append(o.down(), 1)[0]
 	}
 	o.given.Brokers = []int{id}
-	return o.follow(fmt.Sprint("kafsck disks/broker-", id))
+	return fmt.Sprint("disks/broker-", id)
 }
 
 func (o *operator) followOnOneTopic() error {
@@ -140,7 +148,7 @@ func (o *operator) followOnOneTopic() error {
 func (o *operator) repairNamedFiles() error {
 	var repaired []string
 	o.given.Brokers = []int{} // Those files have no records.
-	return o.startWith(o.down(), func(b brokerStatus) error {
+	return o.startWith(start{ids: o.down()}, func(b brokerStatus) error {
 		if slices.Contains(repaired, b.BrokenFile) {
 			o.note("$ rm %s", b.BrokenFile)
 			return deleteFile(b)
@@ -177,19 +185,24 @@ func (o *operator) repairBeforeStart() error {
 
 // startBrokers is a start that kafsck has asked for, or has not warned of.
 func (o *operator) startBrokers(ids []int) error {
-	return o.startWith(ids, func(b brokerStatus) error {
-		if !o.habit.isPartial {
+	return o.startWith(start{ids: ids}, o.cureAfterFailure(!o.habit.isPartial))
+}
+
+// cureAfterFailure deletes the file that has stopped a start. That start breaks a law if kafsck has seen enough to prevent it.
+func (o *operator) cureAfterFailure(breaksLaw bool) cure {
+	return func(b brokerStatus) error {
+		if breaksLaw {
 			o.result.Violate("step/start", "broker %d does not start: %s", b.ID, strings.ReplaceAll(b.Failure, o.desk+"/", ""))
 		}
 		o.note("$ rm %s", b.BrokenFile)
 		return deleteFile(b)
-	})
+	}
 }
 
-func (o *operator) startWith(ids []int, cure cure) error {
-	o.note("(starts %v)", ids)
-	o.starts = append(o.starts, ids)
-	if err := o.startAll(ids, cure); err != nil {
+func (o *operator) startWith(s start, cure cure) error {
+	o.note("(starts %v)", s.ids)
+	o.starts = append(o.starts, s)
+	if err := o.startAll(s, cure); err != nil {
 		return err
 	}
 	deferred := o.deferred

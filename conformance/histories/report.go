@@ -130,7 +130,7 @@ func printHarm(trials []*trial) {
 func printFailures(t *trial, known []string) (unexpected int) {
 	for _, f := range t.failures {
 		label := "KNOWN"
-		if !slices.Contains(known, f.id()) {
+		if !slices.ContainsFunc(known, f.matches) {
 			label = "FAIL"
 			unexpected++
 		}

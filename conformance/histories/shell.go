@@ -95,6 +95,11 @@ func (o *operator) kafsck(args ...string) (historytest.Output, error) {
 	if err := o.writeFiles(); err != nil {
 		return historytest.Output{}, err
 	}
+	if o.habit.asks {
+		if err := o.writeSurvey(); err != nil {
+			return historytest.Output{}, err
+		}
+	}
 	out, err := o.w.run(historytest.Command{Dir: o.desk, Args: args})
 	if err != nil {
 		return out, err
@@ -102,6 +107,11 @@ func (o *operator) kafsck(args ...string) (historytest.Output, error) {
 	verdicts, err := historytest.Lines[struct{ Headline, Resume string }](out, "verdict")
 	if err != nil {
 		return out, err
+	}
+	if o.habit.asks {
+		if err := o.judgeAnswer(args, out); err != nil {
+			return out, err
+		}
 	}
 	o.outputs = append(o.outputs, out)
 	o.note("  exit code %d %s", out.Code, strings.TrimSpace(out.Stderr))

@@ -18,7 +18,10 @@ type step struct {
 	Brokers                              []int
 	OnBroker, Continues, Later, Optional bool
 	Instead                              []alternative
-	Condition                            struct{ Partitions []string }
+	Condition                            struct {
+		Kind       string
+		Partitions []string
+	}
 }
 
 type alternative struct{ Command string }
@@ -61,6 +64,11 @@ func (o *operator) follow(first string) error {
 		}
 		if s.Command == "" && s.Kind == "add-input" && taken[name] > mostAnswers {
 			return errUndecided
+		}
+		if o.habit.asks && waits(s) {
+			if err := o.waitOnce(taken[name]); err != nil {
+				return err
+			}
 		}
 		var err error
 		if todo, err = o.take(s, todo[1:]); err != nil {
@@ -147,6 +155,9 @@ func (o *operator) take(s step, rest []step) ([]step, error) {
 	}
 	if s.Continues && len(lines) == 1 {
 		return printed, nil
+	}
+	if o.habit.asks && isVerdict(s) {
+		return append(printed, rest...), nil // It can ask for more, such as an export.
 	}
 	if s.Kind == "abort" && strings.HasPrefix(s.Command, "kafsck txns ") {
 		return rest, o.runShownCommands(s)
@@ -248,6 +259,9 @@ func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
 	case "start":
 		if len(s.Brokers) == 0 {
 			brokers = o.down()
+		}
+		if o.habit.asks {
+			return rest, o.startAsOffered(brokers)
 		}
 		return rest, o.startBrokers(brokers)
 	case "stop":

@@ -92,6 +92,8 @@ func chooseShapes(h *historytest.History, t *trial, wanted string) []historytest
 		others = append(others, withoutBroker[chance%len(withoutBroker)], regenerated)
 	}
 	switch {
+	case wanted == "one" && isAsking(t.script): // Its loop judges the answers.
+		return []historytest.Shape{closedLoop}
 	case wanted == "one" && len(others) > 0:
 		return []historytest.Shape{historytest.Complete, others[chance%len(others)], closedLoop}
 	case wanted == "one", wanted == "all":

@@ -101,3 +101,19 @@ func TestShortHistoriesFindTheFaultsOfAnEarlierRelease(t *testing.T) {
 		}
 	}
 }
+
+// The release 6fc2474a has moved logs aside, and has then offered starts after which an empty log could lead.
+func TestAskingOperatorFindsTheLossesOfAnEarlierRelease(t *testing.T) {
+	w := startWorker(t, earlierRelease(t, "6fc2474a"))
+	eligible, err := readLines("testdata/asking/eligible-with-empty-logs.txt")
+	must(t, err)
+	for what, script := range map[string][]string{
+		"the broker stays in the ELR":        eligible,
+		"the leader stops during a refetch":  memberTrial("rf2min2-elr-two-damaged-asking-logs2-during", 1).script,
+		"the topic allows unclean elections": memberTrial("rf2min1-elr-plain-damaged-asking-logs1-unclean-during", 1).script,
+	} {
+		if !w.breaks(script, failure{Violation: historytest.Violation{Kind: "start-costs"}, shape: closedLoop}) {
+			t.Errorf("want the failure start-costs if %s", what)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 
 	"kafsck/internal/testing/historytest"
@@ -14,6 +15,9 @@ type worker struct {
 	dir      string
 	kafka    *process
 	resident *process // nil unless the work tree is tested
+	program  string   // "" if the work tree is tested
+	// bin has the stand-in for kafsck-restore and its files. version is "" until that is installed.
+	bin, version string
 	// run runs a command of the program under test.
 	run func(historytest.Command) (historytest.Output, error)
 	// cluster is that of the newest history.
@@ -29,10 +33,14 @@ func newWorker(program string) (*worker, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &worker{dir: dir, run: runProgram(program)}
-	w.kafka, err = startKafka()
+	w := &worker{dir: dir, program: program}
+	w.run = w.runProgram
+	w.bin, err = os.MkdirTemp("", "kafsck-histories-bin") // The memory may be mounted without the right to execute.
+	if err == nil {
+		w.kafka, err = startKafka()
+	}
 	if err == nil && program == "" {
-		w.resident, err = startResident()
+		w.resident, err = w.startResident()
 		w.run = w.runResident
 	}
 	if err != nil {
@@ -47,7 +55,7 @@ func (w *worker) close() (err error) {
 			err = errors.Join(err, p.close())
 		}
 	}
-	return errors.Join(err, os.RemoveAll(w.dir))
+	return errors.Join(err, os.RemoveAll(w.dir), os.RemoveAll(w.bin))
 }
 
 // play writes a history in place of the previous one. Its cluster lives on, on the operator's desk, and the history gets a copy of the disks.
@@ -88,6 +96,12 @@ type failure struct {
 	historytest.Violation
 	history string // its seed, or the name of its script
 	shape   historytest.Shape
+}
+
+// matches reports whether a line of known.txt or failing.txt names the failure. A * in it stands for any text without a slash.
+func (f failure) matches(line string) bool {
+	isMatch, err := path.Match(line, f.id())
+	return isMatch && err == nil
 }
 
 // id is the beginning of the failure's line in the output and in known.txt.

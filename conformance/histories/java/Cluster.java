@@ -29,7 +29,6 @@ final class Cluster {
 
     private final Random ids = new Random(1);
     private final Event layout;
-    private final List<Broker> nodes = new ArrayList<>();
     /** Null if broker 1 is the controller. */
     private final Disk controllerDisk;
     private FileLock controllerLock;
@@ -39,6 +38,8 @@ final class Cluster {
     final int controllerId;
     final MetadataLog metadata;
     final OfflineController controller;
+    /** All brokers, also those that never fail. */
+    final List<Broker> nodes = new ArrayList<>();
     /** The brokers that a script can name, from id 1 on. */
     final List<Broker> brokers = new ArrayList<>();
     final Truth truth = new Truth(this);

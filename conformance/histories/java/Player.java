@@ -54,6 +54,7 @@ final class Player {
             case "delete-records" -> deleteRecords(event);
             case "kill-controller" -> cluster.killController();
             case "start-controller" -> cluster.startController();
+            case "leave-one-down" -> leaveOneDown();
             case "set", "unset", "elect", "reassign", "snapshot", "expire" -> askController(event);
             default -> {
                 for (Broker broker : select(event)) {
@@ -168,6 +169,21 @@ final class Player {
         }
         cluster.startController();
         broker.start();
+    }
+
+    /** Starts all brokers but the first that is down. If all run, the last leader stops. */
+    private void leaveOneDown() throws Exception {
+        if (cluster.controllerId > cluster.brokers.size()) {
+            cluster.startController();
+        }
+        List<Broker> down = cluster.brokers.stream().filter(broker -> !broker.isUp()).toList();
+        if (down.isEmpty()) {
+            takeDown(cluster.truth.of(Cluster.TOPIC).lastLeader, Event.parse("stop"));
+            return;
+        }
+        for (Broker broker : down.subList(1, down.size())) {
+            start(broker);
+        }
     }
 
     /** A broker that reaches no controller gives up before it has loaded its logs, and then shuts its LogManager down. */

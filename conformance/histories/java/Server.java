@@ -9,7 +9,7 @@ import java.util.Map;
 
 /** Answers the requests of kafka.go, with one line of JSON each way on the standard streams. One process plays many histories. */
 public final class Server {
-    private record Request(String verb, String dir, List<String> script, String topic, List<Producers.Resent> records,
+    private record Request(String verb, String dir, long beginningMs, List<String> script, String topic, List<Producers.Resent> records,
                            Divergence.Stopped leader, Divergence.Stopped follower) {}
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -35,11 +35,12 @@ public final class Server {
 
     private static Object answer(Request request) throws Exception {
         return switch (request.verb) {
-            case "open" -> open(Path.of(request.dir), request.script);
+            case "open" -> open(Path.of(request.dir), request.beginningMs, request.script);
             case "close" -> close();
             case "play" -> player.play(request.script);
             case "write" -> cluster.writeFiles();
             case "truth" -> cluster.truth.report();
+            case "survey" -> Survey.of(cluster);
             case "read" -> Consumer.read(cluster, cluster.leader(request.topic));
             case "resend" -> cluster.producers.resend(request.topic, request.records);
             case "truncation" -> Divergence.afterStart(Path.of(request.dir), request.leader, request.follower);
@@ -48,7 +49,8 @@ public final class Server {
         };
     }
 
-    private static Cluster.Status open(Path root, List<String> script) throws Exception {
+    private static Cluster.Status open(Path root, long beginningMs, List<String> script) throws Exception {
+        Clock.beginAt(beginningMs);
         Event layout = Event.parse(script.get(0));
         cluster = new Cluster(root, layout);
         player = new Player(cluster, layout.has("prestart") ? Server::prestart : null);

@@ -36,7 +36,7 @@ final class Truth {
     }
 
     void event(String line) {
-        story.add((cluster.clock.now - Clock.BEGINNING) / 1000.0 + "s " + line);
+        story.add((cluster.clock.now - Clock.beginning) / 1000.0 + "s " + line);
     }
 
     void note(String text) {

@@ -43,10 +43,10 @@ var causes = map[string]cause{
 }
 
 // inventsNoFinding is the law that every finding above a note has a cause in the history. Files that a shape leaves
-// out are such a cause, so only the shapes with all files are judged.
+// out are such a cause, so only the shapes with all files are judged, and the one in which the cluster stands in for them.
 func (h *History) inventsNoFinding(result *Result, shape Shape, a *answer) {
 	for _, f := range a.findings {
-		if f.Severity == "note" || !shape.hasAllFiles() {
+		if f.Severity == "note" || (!shape.hasAllFiles() && shape != asked) {
 			continue
 		}
 		p := h.Partition(f.Partition)

@@ -22,6 +22,9 @@ const (
 	Newest     Shape = "newest"  // only the newest segment of each replica
 )
 
+// asked has the disks of one broker, and the answer of the running cluster. Only a closed loop can ask for it.
+const asked Shape = "asked"
+
 // Without is the shape that lacks the disk of one broker.
 func Without(broker int) Shape { return Shape(fmt.Sprint("without-", broker)) }
 
@@ -33,13 +36,17 @@ func (s Shape) Kind() string {
 	return string(s)
 }
 
-func (s Shape) hasMetadata() bool { return s != NoMetadata && s != Renamed }
+// hasMetadata reports whether the shape has the metadata up to their end. Those of a stopped broker end earlier.
+func (s Shape) hasMetadata() bool { return s != NoMetadata && s != Renamed && s != asked }
 
 // hasAllFiles reports whether the shape comes from the complete disks.
 func (s Shape) hasAllFiles() bool { return s == Complete || s == Bundles || s == Quick }
 
 // showsLeader reports whether the shape shows which broker leads a partition, and has that broker's segment for an offset.
 func (s Shape) showsLeader(p *Partition, offset int64) bool {
+	if s == asked {
+		return p.Serving
+	}
 	isLeftOut := func(b Broker) bool { return b.ID == p.Leader && offset < b.ActiveBase }
 	lacksSegment := s == Newest && slices.ContainsFunc(p.Brokers, isLeftOut)
 	return s.hasMetadata() && s != Without(p.Leader) && !lacksSegment
