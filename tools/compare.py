@@ -117,6 +117,18 @@ class Build:
         return text + (report.read_text(errors="replace") if report.exists() else "")
 
 
+def lines_of(text: str) -> list[str]:
+    """Gives each field of a JSON line a line of its own, so that a difference shows only what has changed."""
+    lines = []
+    for line in text.splitlines():
+        if line.startswith('{"type":'):
+            fields = json.loads(line)
+            lines += [f"{fields['type']}.{name}: {json.dumps(value, ensure_ascii=False)}\n" for name, value in fields.items()]
+        else:
+            lines.append(line + "\n")
+    return lines
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("old", type=Path, help="the earlier kafsck program")
@@ -144,8 +156,11 @@ def main() -> int:
 
     def compare(job: tuple[str, Path, list[str]]) -> str:
         label, path, commands = job
-        before, after = (build.output(path, commands).splitlines(keepends=True) for build in (old, new))
-        return "".join(difflib.unified_diff(before, after, "old " + label, "new " + label, n=1))
+        before = old.output(path, commands)
+        after = new.output(path, commands)
+        if before == after:
+            return ""
+        return "".join(difflib.unified_diff(lines_of(before), lines_of(after), "old " + label, "new " + label, n=0))
 
     same = 0
     with ThreadPoolExecutor(options.jobs) as pool:
