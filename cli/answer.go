@@ -7,9 +7,9 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/request"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -22,8 +22,10 @@ type verbOutput struct {
 	judged bool
 	// bits returns the exit bits of a partition. It is called once for each partition, before the other functions.
 	bits func(*incident.Partition) verdict.Status
-	// verdict, if set, replaces bits. It gives the exit code and a line of JSON.
-	verdict *verdict.Case
+	// givesVerdict is set if the verdict gives the exit code and a line of JSON. narrow, unless nil, replaces that verdict
+	// by the one on a narrower question.
+	givesVerdict bool
+	narrow       func(*verdict.Closing) *verdict.Case
 	// whole writes JSON lines about the inputs as a whole; may be nil.
 	whole func(*report.JSON)
 	// lines writes a partition's JSON lines, except its errors.
@@ -32,8 +34,9 @@ type verbOutput struct {
 	later func()
 	// end writes JSON lines about all partitions together, before the summary; may be nil.
 	end func(*report.JSON)
-	// steps returns the runbook, for JSON; may be nil.
-	steps func() steps.List
+	// question returns what the verb asks the runbook; may be nil. hasStepLines is set if JSON has the steps.
+	question     func() runbook.Question
+	hasStepLines bool
 	// text starts the text output. add is then called for each partition, and print once at the end.
 	text func() (add func(*incident.Partition), print func() error)
 }
@@ -63,16 +66,6 @@ func judging[O any](run func(context.Context, *console.App, *request.Request, *l
 func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	s.scope.HotCopies = s.inc.HotCopies
 	s.allowTrial(ctx)
-	if v := x.verdict; v != nil {
-		v.Unread = len(s.errors())
-		x.bits = func(p *incident.Partition) verdict.Status {
-			if s.keeper != nil {
-				s.keeper.Add(ctx, p)
-			}
-			return v.Add(p).Status
-		}
-		s.app.Fail(v.Status())
-	}
 	switch {
 	case s.app.JSON:
 		j := s.beginJSON(x.verb)
@@ -96,14 +89,13 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 		if x.end != nil && ctx.Err() == nil {
 			x.end(j)
 		}
-		if v := x.verdict; v != nil && ctx.Err() == nil {
-			v.Unread += len(s.late)
-			j.VerdictBefore(x.steps(), v, s.paths)
+		if x.givesVerdict && ctx.Err() == nil {
+			j.VerdictBefore(s.scope.Answer.Steps, s.scope.Answer.Case, s.paths)
 		}
 		if s.shardWriter != nil && ctx.Err() == nil {
 			s.shardWriter.End(changes, s.late)
-		} else if x.steps != nil && ctx.Err() == nil {
-			j.Steps(x.steps())
+		} else if x.hasStepLines && ctx.Err() == nil {
+			j.Steps(s.scope.Answer.Steps)
 		}
 		return s.endJSON(ctx, j, x.judged)
 	case s.app.Quiet:
@@ -127,11 +119,6 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	return finishError(ctx, print())
 }
 
-// stepsOf returns verbOutput.steps for a verb that adds none of its own.
-func (s *session) stepsOf(verb string) func() steps.List {
-	return func() steps.List { return report.Steps(s.paths, &s.scope, verb) }
-}
-
 func (s *session) beginJSON(verb string) *report.JSON {
 	if s.shardWriter != nil {
 		return s.shardWriter.JSON
@@ -139,15 +126,29 @@ func (s *session) beginJSON(verb string) *report.JSON {
 	return s.app.JSONWriter(verb)
 }
 
-// judgeLater does what needs all partitions.
+// judgeLater does what needs all partitions, and decides on the steps.
 func (s *session) judgeLater(ctx context.Context, x *verbOutput) error {
 	if x.later != nil && ctx.Err() == nil {
 		x.later()
 	}
-	if x.verdict == nil || ctx.Err() != nil {
-		return nil
+	showsSteps := !s.app.Quiet && (x.hasStepLines || !s.app.JSON)
+	switch {
+	case ctx.Err() != nil:
+	case x.givesVerdict:
+		return s.settleIncident(ctx, x)
+	case x.question != nil && showsSteps && s.scope.Answer == nil:
+		s.decide(x.question())
 	}
-	return s.settleIncident(ctx, x.verdict)
+	return nil
+}
+
+// decideVerdict answers a verb that gives the verdict.
+func (s *session) decideVerdict(x *verbOutput) *verdict.Case {
+	answer := s.decide(x.question())
+	if x.narrow != nil {
+		answer.Case = x.narrow(answer.Case.Closing)
+	}
+	return answer.Case
 }
 
 // endJSON writes the summary, unless the run was interrupted.

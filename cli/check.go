@@ -107,11 +107,12 @@ func checkOutput(s *session, q shard.Question) verbOutput {
 	s.app.Fail(question.FindingStatus(s.findings))
 	var later []finding.Finding
 	return verbOutput{
-		verb: "check", judged: true, steps: s.stepsOf("check"),
+		verb: "check", judged: true, question: asks("check"), hasStepLines: true,
 		bits:  question.CheckStatus,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		lines: (*report.JSON).Findings,
 		later: func() {
+			s.changes()
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
 			s.addNodeFaults(later)

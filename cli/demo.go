@@ -18,7 +18,6 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/demodata"
@@ -194,7 +193,6 @@ func demoJSON(ctx context.Context, a *console.App, r *request.Request, acks *com
 		return err
 	}
 	defer s.close()
-	noBits := func(*incident.Partition) verdict.Status { return 0 }
 	if a.Quiet {
 		return s.endQuiet(ctx, noBits)
 	}

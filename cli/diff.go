@@ -108,7 +108,7 @@ func diffCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 
 func diffOutput(s *session, _ shard.Question) verbOutput {
 	return verbOutput{
-		verb: "diff", judged: true, steps: s.stepsOf("diff"),
+		verb: "diff", judged: true, question: asks("diff"), hasStepLines: true,
 		bits: verdict.DiffStatus,
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)

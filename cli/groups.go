@@ -197,6 +197,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 			return err
 		}
 	}
+	answer := s.decide(x.Question())
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("groups")
@@ -204,7 +205,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		j.Errors(s.errors())
 		j.Groups(x)
 		j.Errors(failed)
-		j.Steps(x.Steps())
+		j.Steps(answer.Steps)
 		return s.endJSON(ctx, j, false)
 	case a.Quiet:
 	default:

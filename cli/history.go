@@ -14,6 +14,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/request"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
@@ -217,6 +218,7 @@ func historyCase(ctx context.Context, a *console.App, r *request.Request, c *log
 	}
 	t.Timeline, t.Others = rows, run.elections.Others
 	t.Notes(c.Notes)
+	s.decide(runbook.Question{Verb: "history"})
 	return finishError(ctx, t.Print(a.Stdout))
 }
 

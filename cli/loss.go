@@ -85,16 +85,19 @@ func lossCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 }
 
 func lossOutput(s *session, q shard.Question) verbOutput {
-	v := &verdict.Case{Question: verdict.Question{LossOnly: true}}
-	v.Omitted = s.scope.Omitted
+	v := verdict.Open(s.inputs, verdict.Question{LossOnly: true})
 	var unserved []finding.Finding
 	return verbOutput{
-		verb: "loss", judged: true, verdict: v, steps: s.stepsOf("loss"),
+		verb: "loss", judged: true, givesVerdict: true, question: asks("loss"), hasStepLines: true,
+		bits: func(p *incident.Partition) verdict.Status { return v.Add(p).Status },
+		narrow: func(closing *verdict.Closing) *verdict.Case {
+			ending := s.ending(unserved)
+			ending.Closing = closing
+			return verdict.Finish(v, ending)
+		},
 		later: func() {
 			unserved = s.inc.LaterFindings() // the other later findings need Options.Files
 			s.scope.AddFindings(unserved)
-			v.AddFindings(unserved)
-			s.app.Fail(v.Status())
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, unserved) },
 		lines: func(j *report.JSON, p *incident.Partition) {

@@ -13,6 +13,9 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/shard"
+	"kafsck/finding"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -74,6 +77,9 @@ func runMerge(ctx context.Context, a *console.App, r *request.Request, o *mergeO
 	}
 	a.Fail(m.Status)
 	s := &session{app: a, req: r, c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
+	s.inputs = verdict.Inputs{Coverage: m.Question.Coverage}
+	s.nodeNotes = lists.Filter(m.Findings, func(f finding.Finding) bool { return f.Severity == finding.Note })
+	s.openVerdict(verdict.Question{})
 	if !a.JSON { // text states this in its scope line
 		s.c.Notes = slices.DeleteFunc(s.c.Notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteBundles })
 	}

@@ -101,7 +101,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, 
 	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: r.IsFiltered()}
 	var failed error
 	err = s.writeOutput(ctx, verbOutput{
-		verb: "predict leader", judged: true, steps: t.Steps,
+		verb: "predict leader", judged: true, question: t.Question, hasStepLines: true,
 		bits: func(p *incident.Partition) verdict.Status {
 			t.Add(p)
 			return verdict.LeadershipStatus(p)
@@ -113,6 +113,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, 
 				a.Fail(verdict.StatusOf(len(verdict.FailingStarts(t.Starts)) > 0, false))
 			}
 			if dir != nil && failed == nil {
+				s.decide(t.Question())
 				failed = writeElectionFiles(dir, t.Files())
 			}
 		},

@@ -12,9 +12,9 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -128,9 +128,12 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 		}
 	}
 	return s.writeOutput(ctx, verbOutput{
-		verb:  "predict start",
-		bits:  func(p *incident.Partition) verdict.Status { return verdict.StartStatus(tally.Add(p)) },
-		steps: func() steps.List { return report.PredictedSteps(s.paths, &s.scope, starts.Brokers, tally.Effects) },
+		verb: "predict start",
+		bits: func(p *incident.Partition) verdict.Status { return verdict.StartStatus(tally.Add(p)) },
+		question: func() runbook.Question {
+			return runbook.Question{Verb: "predict start", Prediction: &runbook.Prediction{Starts: starts.Brokers, Effects: tally.Effects}}
+		},
+		hasStepLines: true,
 		whole: func(j *report.JSON) {
 			for _, b := range starts.Brokers {
 				j.BrokerStart(b)

@@ -10,19 +10,18 @@ import (
 	"kafsck/internal/testing/fixture"
 )
 
-// preliminaryOf returns the preliminary verdict that a verb would show.
-func preliminaryOf(t *testing.T, verb, dir string) string {
+// sessionOn opens a directory as a verb would, with all checks of the verdict.
+func sessionOn(t *testing.T, a *console.App, verb, dir string) *session {
 	t.Helper()
-	a := &console.App{Stdout: io.Discard, Stderr: io.Discard}
 	r := sure(parseRequest(verb, nil))
 	r.Paths = []string{dir}
 	c, opt, err := loadInputs(t.Context(), a, r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := sure(openCase(t.Context(), a, r, c, &r.Input, opt))
-	defer s.close()
-	return sure(s.quickVerdict(t.Context()))
+	s := sure(openCase(t.Context(), a, r, c, &r.Input, withTriageChecks(c, opt)))
+	t.Cleanup(s.close)
+	return s
 }
 
 func TestPreliminaryVerdictHasNoSteps(t *testing.T) {
@@ -40,7 +39,7 @@ func TestPreliminaryVerdictHasNoSteps(t *testing.T) {
 			t.Errorf("%s: the final verdict has no steps either:\n%s", c.recording, final)
 		}
 		for _, verb := range c.verbs {
-			text := preliminaryOf(t, verb, dir)
+			text := sure(sessionOn(t, &console.App{Stdout: io.Discard, Stderr: io.Discard}, verb, dir).quickVerdict(t.Context()))
 			if advice.MatchString(text) || !strings.HasPrefix(text, c.begins) || !strings.Contains(text, "Checked:") {
 				t.Errorf("kafsck %s %s:\n%s", verb, c.recording, text)
 			}

@@ -12,7 +12,6 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/repair"
-	"kafsck/report"
 )
 
 // readProgress reads the exports and plans that the flags name or the folder has.
@@ -59,7 +58,7 @@ func (s *session) readExport(name string, read func() (*input.SavedFile, error))
 func (s *session) notePlan(plan *repair.Plan, out string) {
 	p := s.paths.Progress
 	p.Applied = append(slices.Clip(p.Applied), runbook.Planned{File: out})
-	if s.run != nil && plan.Saved == "" && report.HasRecordsToSave(s.paths, &s.scope) {
+	if s.run != nil && plan.Saved == "" && len(s.scope.Verdict.Restart.ToSave) > 0 {
 		plan.Saved = s.run.Path // the export follows the start
 	}
 	plan.Files = runbook.PlanFiles(p.Applied)
@@ -77,26 +76,27 @@ func (s *session) notePlan(plan *repair.Plan, out string) {
 	}
 }
 
-// settleIncident runs after the last partition. It keeps the records, and closes the incident if nothing is left to do.
-func (s *session) settleIncident(ctx context.Context, v *verdict.Case) error {
+// settleIncident runs after the last partition. It keeps the records, decides on the steps, and closes the incident if nothing
+// is left to do.
+func (s *session) settleIncident(ctx context.Context, out *verbOutput) error {
+	s.changes()
 	if s.keeper != nil {
 		if err := s.keeper.Write(ctx, s.c, s.opt.QuickProbeBytes); err != nil {
 			return err
 		}
 	}
-	v.BeforeRepair = s.scope.BeforeRepair
-	s.app.Fail(verdict.StatusOf(len(v.BeforeRepair) > 0, false))
+	s.app.Fail(s.decideVerdict(out).Status())
 	x := s.scope.Closing
-	v.Closing = x
 	if x == nil {
 		return nil
 	}
-	x.Open = s.run != nil && runbook.IsOpen(report.Steps(s.paths, &s.scope, ""))
-	s.app.Fail(v.Status())
-	if !s.req.Close || s.app.Bits != 0 || s.paths.Unfiltered != "" {
-		x.Closed = x.Closed && s.app.Bits == 0
-		return nil
+	closes := s.req.Close && s.app.Bits == 0 && s.paths.Unfiltered == ""
+	if isClosed := closes || (x.Closed && s.app.Bits == 0); isClosed != x.Closed {
+		x.Closed = isClosed
+		s.decideVerdict(out)
 	}
-	x.Closed = true
-	return s.run.Close(s.earlier.Losses())
+	if closes {
+		return s.run.Close(s.earlier.Losses())
+	}
+	return nil
 }

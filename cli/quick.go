@@ -13,6 +13,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/request"
+	"kafsck/cli/internal/shard"
 	"kafsck/cli/internal/statement"
 	"kafsck/finding"
 	"kafsck/internal/base/threshold"
@@ -91,7 +92,7 @@ func (s *session) quickVerdict(ctx context.Context) (string, error) {
 		return "", err
 	}
 	quick.scope.MetadataLogs, quick.scope.Preliminary = s.scope.MetadataLogs, true
-	err := quick.writeOutput(ctx, triageOutput(quick, triageQuestion(quick, finding.Warning)))
+	err := quick.writeOutput(ctx, triageOutput(quick, shard.Question{FailOn: finding.Warning}))
 	return out.String(), err
 }
 

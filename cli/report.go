@@ -19,6 +19,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -122,10 +123,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	if err != nil {
 		return nil, err
 	}
-	opt.Compare, opt.Files, opt.Transactions = true, true, true
-	opt.CountsPartial = true
-	opt.RetentionAtMs = presentMs(c)
-	s, err := openCase(ctx, a, r, c, &r.Input, opt)
+	s, err := openCase(ctx, a, r, c, &r.Input, withTriageChecks(c, opt))
 	if err != nil {
 		return nil, err
 	}
@@ -135,9 +133,9 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 		s.opt.Known.BeganMs = folder.MomentOf(s.inc).TimeMs
 	}
 	s.scope.HotCopies = s.inc.HotCopies
-	v := verdict.CoverageOf(s.inc).Begin(s.findings, o.failOn)
+	s.openVerdict(verdict.Question{FailOn: o.failOn})
 	newDocument := func(inc *incident.Incident) *report.Document {
-		t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
+		t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: s.scope.Verdict.OneBroker}
 		doc := &report.Document{Triage: t, Version: a.Version, Topics: r.Input.Topics, Partitions: r.Input.PartitionPatterns(), Acks: opt.Acks != nil, SinceMs: s.opt.Known.PastUntilMs()}
 		doc.Begin(inc)
 		return doc
@@ -154,15 +152,22 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	defer schemas.Report(a)
 	// whole is the report on the entire incident, if the inputs no longer report all of it.
 	var whole *report.Document
+	ofWhole := verdict.Open(s.inputs, verdict.Question{})
+	var findingsOfWhole []finding.Finding
+	addToWhole := func(p *incident.Partition) {
+		ofWhole.Add(p)
+		add(whole, p)
+	}
 	began := s.inc
 	if s.hasClosingCheck() {
 		began = s.firstEvidence()
 		whole = newDocument(began)
 		whole.Onset = s.scope.Closing.Check.Onset
 		for p := range began.Partitions(ctx) {
-			add(whole, verdict.Since(whole.Onset, p))
+			addToWhole(verdict.Since(whole.Onset, p))
 		}
-		whole.Triage.Findings(began.Findings())
+		findingsOfWhole = began.Findings()
+		whole.Triage.Findings(findingsOfWhole)
 	} else if s.opt.Known.HasPresent() {
 		whole = newDocument(began)
 	}
@@ -170,13 +175,13 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	gone := &verdict.Permanent{Known: s.opt.Known}
 	doc := newDocument(s.inc)
 	tracer := s.inc.Tracer(false)
-	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
+	for p := range s.partitions(ctx, noBits) {
 		add(doc, p)
 		if s.hasClosingCheck() {
 			whole.AddLater(verdict.Since(whole.Onset, verdict.BeforeKnown(p)))
 		} else if whole != nil {
 			before := verdict.BeforeKnown(p)
-			add(whole, before)
+			addToWhole(before)
 			gone.Add(before)
 		}
 		tracer.Add(ctx, p)
@@ -189,10 +194,11 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	}
 	later := s.inc.LaterFindings()
 	s.addNodeFaults(later)
-	v.AddFindings(later)
-	a.Fail(v.Status())
+	changes := s.changes()
+	v := s.decide(runbook.Question{Verb: "report"}).Case
+	a.Fail(verdict.StatusOfEvidence(v))
 	doc.Triage.Findings(slices.Concat(s.findings, later))
-	doc.Triage.Notes(slices.Concat(s.c.Notes, s.inc.LaterNotes(), s.changes()))
+	doc.Triage.Notes(slices.Concat(s.c.Notes, s.inc.LaterNotes(), changes))
 	doc.Triage.Errors(s.errors())
 	doc.Finish(s.inc, a.Bits)
 	s.progress.Finish()
@@ -200,12 +206,15 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	if whole == nil {
 		return doc, nil
 	}
+	ending := s.ending(findingsOfWhole)
+	ending.Unread = ofWhole.Unread
+	whole.Triage.Scope = new(s.scope)
+	whole.Triage.Scope.Answer = &runbook.Answer{Case: verdict.Finish(ofWhole, ending), Steps: s.scope.Answer.Steps}
 	whole.Finish(began, exit.Findings)
 	if s.isClosed() {
 		a.Bits = bitsOfFirst // the closing check has accepted the newest evidence
 	} else if !s.isRestored(v) {
 		doc.Recall(whole, s.recovery(gone))
-		v.Closing = s.scope.Closing
 		a.Fail(v.Status())
 		return doc, nil
 	}

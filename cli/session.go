@@ -16,7 +16,9 @@ import (
 	"kafsck/cli/internal/shard"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -42,8 +44,14 @@ type session struct {
 	lacksPartitions bool
 	// findings are those that belong to no partition. It is empty unless the verb checks the files of log directories.
 	findings []finding.Finding
-	// late are reads that failed after the partitions were judged; see changes.
-	late []logdir.PathError
+	// nodeNotes are the notes that scope.NodeFindings leaves out. Only --fail-on note makes them count.
+	nodeNotes []finding.Finding
+	inputs    verdict.Inputs
+	// late are reads that failed after the partitions were judged, and changed the notes on files that changed meanwhile.
+	// Both are set by changes.
+	late             []logdir.PathError
+	changed          []logdir.Note
+	isChangesChecked bool
 	// question is nil without --bootstrap-server. isUnanswered is set if the cluster could not be asked.
 	question     *restorecall.Question
 	isUnanswered bool
@@ -173,6 +181,8 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 		s.checkDirectories()
 	}
 	s.scope.CountNodes(s.inc)
+	s.inputs = verdict.InputsOf(s.inc)
+	s.openVerdict(verdict.Question{})
 	if s.scope.Errors = len(s.errors()); s.scope.Errors > 0 {
 		s.app.Fail(exit.Incomplete)
 	}
@@ -209,7 +219,9 @@ func (s *session) findNodeFaults() {
 }
 
 func (s *session) addNodeFaults(list []finding.Finding) {
-	s.scope.NodeFindings = append(s.scope.NodeFindings, slices.DeleteFunc(slices.Clone(list), func(f finding.Finding) bool { return f.Severity == finding.Note })...)
+	isNote := func(f finding.Finding) bool { return f.Severity == finding.Note }
+	s.scope.NodeFindings = append(s.scope.NodeFindings, lists.Without(list, isNote)...)
+	s.nodeNotes = append(s.nodeNotes, lists.Filter(list, isNote)...)
 }
 
 // checkDisputed refuses an answer that would apply to no partition. An answer in a folder may outlive its topic.

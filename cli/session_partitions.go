@@ -34,6 +34,9 @@ func (s *session) partitions(ctx context.Context, bits func(*incident.Partition)
 				s.results.Add(p)
 			}
 			s.scope.Add(p, verdict.AbsentBrokers(p))
+			if s.keeper != nil {
+				s.keeper.Add(ctx, p)
+			}
 			s.app.Fail(bits(p))
 			if len(p.Errors) > 0 {
 				s.app.Fail(exit.Incomplete)
@@ -44,6 +47,9 @@ func (s *session) partitions(ctx context.Context, bits func(*incident.Partition)
 		}
 	}
 }
+
+// noBits is for a verb whose exit code does not come from single partitions.
+func noBits(*incident.Partition) verdict.Status { return 0 }
 
 // errors are the failed reads that belong to no partition.
 func (s *session) errors() []logdir.PathError { return slices.Concat(s.c.Errors, s.inc.Errors, s.late) }
@@ -78,8 +84,16 @@ func (s *session) notUsed(errs []logdir.PathError) {
 }
 
 // changes returns notes about files that changed while the partitions were read. Files that cannot be checked
-// become errors in s.late.
-func (s *session) changes() (notes []logdir.Note) {
+// become errors in s.late. Only its first call looks at the files.
+func (s *session) changes() []logdir.Note {
+	if !s.isChangesChecked {
+		s.isChangesChecked = true
+		s.changed = s.findChanges()
+	}
+	return s.changed
+}
+
+func (s *session) findChanges() (notes []logdir.Note) {
 	if s.merged != nil {
 		notes, s.late = s.merged.Late()
 		s.app.Fail(verdict.StatusOf(false, len(s.late) > 0))

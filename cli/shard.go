@@ -19,6 +19,7 @@ var shardedOutputs = map[string]func(*session, shard.Question) verbOutput{
 
 // answer runs a verb that takes --shard.
 func (s *session) answer(ctx context.Context, q shard.Question) error {
+	q.Coverage = s.inputs.Coverage
 	var inputs metrics.Inputs
 	if s.app.Metrics != nil || s.shard.Count > 0 {
 		inputs = metrics.Inputs{History: metrics.HistoryOf(s.inc), SkippedSegments: verdict.SkippedSegments(s.c)}

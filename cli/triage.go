@@ -152,13 +152,13 @@ func triageCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		return exit.Usagef("--script prints a shell script, so it cannot be used with --json")
 	}
 	a.Quiet = a.Quiet || o.script
-	if err := s.answer(ctx, triageQuestion(s, o.failOn)); err != nil || !o.script {
+	if err := s.answer(ctx, shard.Question{Verb: "triage", FailOn: o.failOn}); err != nil || !o.script {
 		return err
 	}
 	// The script is about the incident, so what the verdict says of that is no failure.
 	a.Bits = 0
 	a.Fail(verdict.StatusOf(false, s.isUnanswered))
-	_, err = fmt.Fprint(a.Stdout, report.Script(s.paths, &s.scope))
+	_, err = fmt.Fprint(a.Stdout, runbook.Script(s.state()))
 	return err
 }
 
@@ -170,23 +170,17 @@ func withTriageChecks(c *logdir.Case, opt incident.Options) incident.Options {
 	return opt
 }
 
-func triageQuestion(s *session, failOn finding.Severity) shard.Question {
-	return shard.Question{Verb: "triage", FailOn: failOn, Coverage: verdict.CoverageOf(s.inc)}
-}
-
 func triageOutput(s *session, q shard.Question) verbOutput {
-	v := q.Coverage.Begin(s.findings, q.FailOn)
-	v.InRecovery = s.scope.Closing != nil
+	s.openVerdict(verdict.Question{FailOn: q.FailOn, InRecovery: s.scope.Closing != nil})
 	var later []finding.Finding
 	return verbOutput{
-		verb: "triage", judged: true, verdict: v, steps: s.stepsOf(""),
+		verb: "triage", judged: true, givesVerdict: true, question: asks(""), hasStepLines: true,
+		bits:  noBits,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
 			s.addNodeFaults(later)
-			v.AddFindings(later)
-			s.app.Fail(v.Status())
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		lines: func(j *report.JSON, p *incident.Partition) {
@@ -197,7 +191,7 @@ func triageOutput(s *session, q shard.Question) verbOutput {
 			j.Findings(p)
 		},
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
+			t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: s.scope.Verdict.OneBroker}
 			t.Errors(s.errors())
 			t.Findings(s.findings)
 			return t.Add, func() error {

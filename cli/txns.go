@@ -194,7 +194,7 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 		}
 	}
 	return s.writeOutput(ctx, verbOutput{
-		verb: "txns", bits: bits, later: later,
+		verb: "txns", question: asks("txns"), bits: bits, later: later,
 		end: func(j *report.JSON) {
 			j.PartialTransactions(partial)
 			for _, b := range blocked {

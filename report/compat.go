@@ -9,8 +9,10 @@ import (
 	"kafsck/check"
 	"kafsck/incident"
 	"kafsck/internal/answer/dumprecord"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/throttle"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
@@ -170,3 +172,19 @@ func NewKafka(w io.Writer, opt KafkaOptions) *Kafka { return dumptext.NewKafka(w
 func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
 	return throttle.Commands(p, v)
 }
+
+// Steps returns the steps that remain after a verb that has checked the inputs without changing anything.
+func Steps(p *Paths, s *Scope, verb string) steps.List {
+	return page.Answer(p, s, runbook.Question{Verb: verb}).Steps
+}
+
+// PredictedSteps is Steps after the starts have been predicted.
+func PredictedSteps(p *Paths, s *Scope, starts []*incident.BrokerStart, effects verdict.StartEffects) steps.List {
+	return page.Answer(p, s, runbook.Question{Verb: "predict start", Prediction: &runbook.Prediction{Starts: starts, Effects: effects}}).Steps
+}
+
+// Script returns a shell script with Kafka's own commands for the aborts and the planned resets.
+func Script(p *Paths, s *Scope) string { return runbook.Script(page.State(p, s, "")) }
+
+// HasRecordsToSave reports whether some copy has lost records that no repair restores.
+func HasRecordsToSave(_ *Paths, s *Scope) bool { return len(page.SoFar(s).Restart.ToSave) > 0 }

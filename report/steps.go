@@ -1,21 +1,11 @@
 package report
 
 import (
-	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
 	"kafsck/report/internal/page"
 )
-
-// Steps returns the steps that remain after a verb that has checked the inputs without changing anything.
-func Steps(p *Paths, s *Scope, verb string) steps.List { return page.Steps(p, s, verb) }
-
-// PredictedSteps is Steps after the starts have been predicted.
-func PredictedSteps(p *Paths, s *Scope, starts []*incident.BrokerStart, effects verdict.StartEffects) steps.List {
-	return page.PredictedSteps(p, s, starts, effects)
-}
 
 type stepLine struct {
 	Type      string              `json:"type"`
@@ -48,11 +38,3 @@ func (j *JSON) Steps(list steps.List) {
 
 // Commands returns the command formatting that the steps use, for a caller that uses package runbook directly.
 func Commands(p *Paths) runbook.Commands { return page.Commands(p) }
-
-// Script returns a shell script with Kafka's own commands for the aborts and the planned resets.
-func Script(p *Paths, s *Scope) string { return runbook.Script(page.State(p, s, "")) }
-
-// HasRecordsToSave reports whether some copy has lost records that no repair restores.
-func HasRecordsToSave(p *Paths, s *Scope) bool {
-	return len(page.State(p, s, "").Case.Restart.ToSave) > 0
-}

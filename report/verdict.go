@@ -90,13 +90,14 @@ func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *Paths) {
 	if word, _ := runbook.Warning(list); word == "" {
 		l.KeepStopped = []brokerID{}
 	}
-	l.Done = c.IsDone()
+	l.Done = verdict.AboveFailOn(c).IsDone()
 	j.comparisons(&c.Asked)
 	j.closing(c.Closing)
 	j.Line(l)
 }
 
 func verdictLineOf(c *verdict.Case) verdictLine {
+	c = verdict.AboveFailOn(c)
 	first := narrate.Headlines(c)[0]
 	class := c.Class()
 	if first.Closing || first.BeforeRepair {

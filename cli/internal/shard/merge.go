@@ -87,6 +87,7 @@ func validate(d *decoder, partitions int) (first prologue, last epilogue, err er
 func (m *Merged) begin(first *prologue, verb string) {
 	m.Run = first.Run
 	m.Question.Verb = verb
+	m.completeCoverage()
 	if m.Paths.Nodes == nil {
 		m.Paths.Nodes = nodes.OfOlderShard(first.HotCopies, m.Paths.Locked)
 	}
@@ -97,6 +98,16 @@ func (m *Merged) begin(first *prologue, verb string) {
 		inc.Clusters, inc.Case.Brokers = append(inc.Clusters, cl), append(inc.Case.Brokers, cl.Brokers...)
 	}
 	m.Incident = inc
+}
+
+// completeCoverage fills in what earlier releases have stored only in the scope, or only for the verdict.
+func (m *Merged) completeCoverage() {
+	v := &m.Question.Coverage
+	s := &m.Scope
+	v.History = s.History
+	v.Omitted = s.Omitted
+	v.Quick = s.Quick
+	v.HasOneBroker = v.HasOneBroker || s.Brokers-s.Controllers-s.ExtraCopies <= 1
 }
 
 func (m *Merged) end(last *epilogue) {

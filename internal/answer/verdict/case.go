@@ -8,6 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 )
 
 // LostTail is the offsets [From, To) between the end of a log and its high watermark.
@@ -93,17 +94,16 @@ type topicClass struct {
 	class Class
 }
 
-// Begin creates the Case for all inputs, and counts the findings that belong to no partition. The
-// caller then adds each partition with Add.
+// Begin is Open for a caller that knows the findings which belong to no partition at once, and needs no Finish.
 func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Severity) *Case {
-	c := CoverageOf(inc).Begin(findings, failOn)
-	c.Disks = DisksOf(inc)
+	c := Open(InputsOf(inc), Question{FailOn: failOn})
+	c.AddFindings(findings)
 	return c
 }
 
 // Begin creates a Case that has no partitions yet. It counts the findings that belong to no partition.
 func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
-	c := &Case{Question: Question{OneBroker: v.HasOneBroker, FailOn: failOn}, Coverage: v}
+	c := Open(Inputs{Coverage: v}, Question{FailOn: failOn})
 	c.AddFindings(findings)
 	return c
 }
@@ -222,7 +222,7 @@ func (c *Case) AddFindings(list []finding.Finding) {
 		c.counts[c.FindingClass(&list[i])]++
 	}
 	c.headings.addNodeFindings(c.Question, list)
-	c.Restart.addNodeFindings(list)
+	c.Restart.addNodeFindings(lists.Without(list, func(f finding.Finding) bool { return f.Severity == finding.Note }))
 }
 
 // Snapshot returns a copy, without events and topics, that another goroutine may read while c
@@ -243,12 +243,7 @@ func (c *Case) Snapshot() Case {
 
 // Status returns the exit code of the verdict.
 func (c *Case) Status() Status {
-	unjudged := c.History != nil && c.History.UncleanElections > 0 // only the logs show what they lost
-	status := c.status | c.Asked.status()
-	if c.Unread > 0 || c.Empty || unjudged {
-		return c.Closing.addTo(status | Incomplete)
-	}
-	return c.Closing.addTo(status)
+	return c.Closing.addTo(StatusOfEvidence(c)) | StatusOf(len(c.BeforeRepair) > 0, false)
 }
 
 // Class returns the worst class that applies.

@@ -216,7 +216,7 @@ func (q Question) FindingClass(f *finding.Finding) Class {
 	switch {
 	case f.Severity >= finding.Damage:
 		return Damaged
-	case f.Severity == finding.Warning && q.FailOn <= finding.Warning:
+	case f.Severity == finding.Warning:
 		return Warning
 	}
 	return OK

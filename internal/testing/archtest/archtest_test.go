@@ -30,6 +30,9 @@ func TestLayout(t *testing.T) {
 			for _, line := range storedEpochsIn(tree, p, f) {
 				t.Error(line)
 			}
+			for _, line := range decisionsIn(tree, p, f) {
+				t.Error(line)
+			}
 			for _, err := range invalidRegexpsIn(tree, p, f) {
 				t.Error(err)
 			}

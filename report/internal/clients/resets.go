@@ -79,23 +79,29 @@ func (t *Groups) Files() map[string]string {
 	return files
 }
 
-// Steps returns the runbook for the partitions that the groups read, including the resets.
-func (t *Groups) Steps() steps.List {
-	state, resets := page.State(t.Paths, t.Scope, "groups"), t.resets()
+// Steps returns the steps of the answer, which include the resets.
+func (t *Groups) Steps() steps.List { return page.Answer(t.Paths, t.Scope, t.Question()).Steps }
+
+// Question returns the resets that the groups need, for the runbook.
+func (t *Groups) Question() runbook.Question {
+	c := page.Commands(t.Paths)
+	resets := t.resets()
+	var list steps.List
 	positions := 0
 	for i, r := range resets {
 		positions += len(r.positions)
-		state.Resets = append(state.Resets, runbook.AsChoice(runbook.GroupStep(i, r.group, r.targets(), state.Out), r.pipeline))
+		list = append(list, runbook.AsChoice(runbook.GroupStep(i, r.group, r.targets(), c.Out), r.pipeline))
 	}
 	switch {
 	case len(resets) == 0:
 	case t.Out != "":
-		state.Resets = steps.List{runbook.ResetStep("the groups", []string{visible.Command(kafkacmd.SecuredWords([]string{"bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker}, state.CommandConfig)...)}, true)}
+		script := kafkacmd.SecuredWords([]string{"bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker}, c.CommandConfig)
+		list = steps.List{runbook.ResetStep("the groups", []string{visible.Command(script...)}, true)}
 	case len(resets) > shownResetGroups || positions > shownResetLines:
-		state.Resets = steps.List{runbook.Inspect("There are too many resets to print. Write them to a script.", state.Again("groups", "--out", state.Out("resets")))}
-		state.Resets[0].Continues = true
+		list = steps.List{runbook.Inspect("There are too many resets to print. Write them to a script.", c.Again("groups", "--out", c.Out("resets")))}
+		list[0].Continues = true
 	}
-	return runbook.Secured(append(runbook.ForGroups(state, t.blocked()), t.waysBack(len(resets), state.Out)...), state.CommandConfig)
+	return runbook.Question{Verb: "groups", Groups: &runbook.Groups{Resets: list, WaysBack: t.waysBack(len(resets), c.Out), IsBlocked: t.blocked()}}
 }
 
 // waysBack returns a choice for each group that may have jumped over records which can still be read. before is the

@@ -394,11 +394,10 @@ func (t *Txns) Print(w io.Writer) error {
 	var out page.Lines
 	say := out.Wrapf
 	scope := t.Scope
-	state := page.State(t.Paths, scope, "txns")
-	lost := state.Case.Missing()
+	lost := page.SoFar(scope).Missing()
 	var warning string
-	if lost.Partitions > 0 || state.Wait.Forbids() { // without such a reason, this verb has read too little to speak of a start
-		warning = runbook.StartWarning(state, runbook.Steps(state))
+	if lost.Partitions > 0 || scope.Wait().Forbids() { // without such a reason, this verb has read too little to speak of a start
+		warning = page.Answer(t.Paths, scope, runbook.Question{Verb: "txns"}).StartWarning
 	}
 	if warning != "" {
 		out.Add(steps.Wrap("", warning)...)

@@ -12,6 +12,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -105,7 +106,7 @@ func (t *Check) sorted() []*checkGroup {
 
 // Print writes the headline, the findings, what was checked, and the steps.
 func (t *Check) Print(w io.Writer) error {
-	s := &sheet{paths: t.Paths, room: roomFor(len(t.affected)), steps: page.Steps(t.Paths, t.Scope, "check"), bottom: t.footer(),
+	s := &sheet{paths: t.Paths, room: roomFor(len(t.affected)), steps: page.Answer(t.Paths, t.Scope, runbook.Question{Verb: "check"}).Steps, bottom: t.footer(),
 		top: slices.Concat(t.verdict(), page.TornHeadline(&t.losses), page.FirstSentences(t.Paths, "NOT READ ", t.unread))}
 	// A remedy considers only its own finding. After a crash of all replicas, following it would skip extending them.
 	remedies := !t.losses.Extension.Needed

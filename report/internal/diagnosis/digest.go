@@ -36,9 +36,9 @@ type Statement struct {
 
 // DigestOf returns the digest of t. Call it after adding the last partition. bits is the exit code.
 func DigestOf(t *Triage, bits int) Digest {
-	t.finish()
-	v := &t.verdict
-	d := Digest{Verdict: v, Headlines: t.headlines(bits), Unavoidable: t.unavoidable, Steps: page.Steps(t.Paths, t.Scope, "report"), Remarks: t.remarks(true)}
+	t.finish("report")
+	v := t.verdict
+	d := Digest{Verdict: v, Headlines: t.headlines(bits), Unavoidable: t.unavoidable, Steps: t.answer.Steps, Remarks: t.remarks(true)}
 	for _, u := range slices.Backward(page.Commands(t.Paths).Unfinished) {
 		d.Headlines = slices.Insert(d.Headlines, 0, narrate.Headline{Class: verdict.Damaged, Level: narrate.LevelDamage, Word: runbook.UnfinishedWord, Text: strings.TrimSuffix(u.Sentence(), ".")})
 	}

@@ -33,7 +33,7 @@ func printAll(t *testing.T, scope *page.Scope, partitions []*incident.Partition)
 		checks.Add(p)
 	}
 	var a, b, c, d strings.Builder
-	if err := errors.Join(triage.Print(&a, int(triage.verdict.Status())), losses.Print(&b), diffs.Print(&c), checks.Print(&d)); err != nil {
+	if err := errors.Join(triage.Print(&a, int(page.SoFar(scope).Status())), losses.Print(&b), diffs.Print(&c), checks.Print(&d)); err != nil {
 		t.Fatal(err)
 	}
 	return []string{a.String(), b.String(), c.String(), d.String()}

@@ -22,7 +22,7 @@ type Losses struct {
 }
 
 func (t *Losses) verdict() *Triage {
-	t.triage.Paths, t.triage.Scope, t.triage.verdict.LossOnly = t.Paths, t.Scope, true
+	t.triage.Paths, t.triage.Scope, t.triage.lossOnly = t.Paths, t.Scope, true
 	return &t.triage
 }
 
@@ -41,9 +41,7 @@ func (t *Losses) Add(x *incident.Partition) {
 
 // Print writes the losses.
 func (t *Losses) Print(w io.Writer) error {
-	v := t.verdict()
-	v.verdict.Unread = max(v.verdict.Unread, t.Scope.Errors)
-	s := v.sheet(page.LongestText, 0)
+	s := t.verdict().sheet(page.LongestText, 0)
 	t.chart.placeIn(s)
 	return page.Write(w, append(page.MixedHeadline(t.Paths), s.lines()...))
 }

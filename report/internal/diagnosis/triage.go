@@ -31,17 +31,17 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 
 // headlines returns the headlines of the verdict. Warnings that do not affect the exit code follow an OK.
 func (t *Triage) headlines(bits int) []narrate.Headline {
-	list := narrate.Headlines(&t.verdict)
+	list := narrate.Headlines(t.verdict)
 	if t.verdict.Class() == verdict.Warning && bits == 0 && !list[0].Closing && (!list[len(list)-1].Deleted || t.verdict.NotCompared()) {
-		return slices.Insert(list, 0, narrate.HeadlineOf(&t.verdict, verdict.OK))
+		return slices.Insert(list, 0, narrate.HeadlineOf(t.verdict, verdict.OK))
 	}
 	return list
 }
 
 // sheet arranges the results once the last partition has been added.
 func (t *Triage) sheet(room, bits int) *sheet {
-	t.finish()
-	v := &t.verdict
+	t.finish(words.When(t.lossOnly, "loss"))
+	v := t.verdict
 	s := &sheet{paths: t.Paths, room: room}
 	var namesDetails bool
 	s.bottom, namesDetails = t.footer()
@@ -49,7 +49,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	if v.LossOnly {
 		s.referral = page.Referral(t.Paths, t.Scope, "loss")
 	} else {
-		s.steps = page.Steps(t.Paths, t.Scope, "")
+		s.steps = t.answer.Steps
 		if t.Scope.Preliminary {
 			s.steps = runbook.Preliminary(s.steps)
 		}
@@ -60,13 +60,13 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		decisionLines = len(s.top)
 		s.hasWarning = true
 	}
-	offer := runbook.OfferCluster(s.steps, page.Commands(t.Paths))
 	switch {
 	case t.Scope.Preliminary:
 		s.steps = nil
-	case offer != "":
-		s.bottom = append(s.bottom, offer)
-	case len(s.steps) == 0 && !v.LossOnly && runbook.HasRejoined(page.State(t.Paths, t.Scope, "")):
+	case v.LossOnly:
+	case t.answer.ClusterOffer != "":
+		s.bottom = append(s.bottom, t.answer.ClusterOffer)
+	case t.answer.HasRejoined:
 		s.bottom = append(s.bottom, "Nothing is left to do on this broker.")
 	}
 	if v.Class() > verdict.Warning && len(told) == 0 && !v.IsDone() { // an all-clear has it among its reservations
@@ -139,7 +139,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 func (t *Triage) warnings(list steps.List) (lines []string, events []verdict.Event) {
 	if word, brokers := runbook.Warning(list); word != "" {
 		var story string
-		story, events = narrate.WhatHappened(&t.verdict)
+		story, events = narrate.WhatHappened(t.verdict)
 		lines = steps.Wrap(word+" ", brokers+"."+words.Prefixed(" ", story))
 	}
 	onlyKeepsFirst := list.Has(steps.Start) && !list.Has(steps.Save, steps.Repair)
@@ -149,18 +149,14 @@ func (t *Triage) warnings(list steps.List) (lines []string, events []verdict.Eve
 	return lines, events
 }
 
-// finish completes the verdict after the last partition, and sorts the items worst first.
-func (t *Triage) finish() {
-	v := &t.verdict
-	v.Empty = v.Empty || t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0 && t.Scope.History == nil && len(t.items) == 0
-	v.History, v.Quick = t.Scope.History, t.Scope.Quick
-	v.Omitted = t.Scope.Omitted
-	v.Closing = t.Scope.Closing
-	v.BeforeRepair = t.Scope.BeforeRepair
+// finish takes the answer after the last partition, and sorts the items worst first.
+func (t *Triage) finish(verb string) {
+	t.answer = page.Answer(t.Paths, t.Scope, runbook.Question{Verb: verb})
+	t.verdict = t.shownVerdict()
 	slices.SortStableFunc(t.items, func(a, b item) int {
 		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
 	})
-	if !v.ListsPlanned() && !page.ShowsDetail(t.Paths) {
+	if !t.verdict.ListsPlanned() && !page.ShowsDetail(t.Paths) {
 		t.items = slices.DeleteFunc(t.items, func(it item) bool { return t.planned[it.group] })
 	}
 }
@@ -172,7 +168,7 @@ func (t *Triage) itemsOf(k verdict.Class) []item {
 
 // summary returns the rows that apply to all partitions of a class. It omits what the first line already says.
 func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, opened bool) (rows [][]string) {
-	v := &t.verdict
+	v := t.verdict
 	add := func(label, text string) {
 		if text != "" {
 			rows = append(rows, labelRow(label, text))
@@ -226,9 +222,9 @@ func (t *Triage) crashCondition(k verdict.Class, items []item) []string {
 }
 
 func (t *Triage) conditionLines() (out []string) {
-	reservations := page.Premises(t.Scope).Reservations(&t.verdict)
+	reservations := page.Premises(t.Scope).Reservations(t.verdict)
 	if t.verdict.Asked.Survey != nil { // the cluster has answered the others
-		reservations = narrate.UnjudgedElections(&t.verdict)
+		reservations = narrate.UnjudgedElections(t.verdict)
 	}
 	for _, l := range reservations {
 		out = append(out, headline(l.Label, l.Text)...)
@@ -245,7 +241,7 @@ func (t *Triage) footer() (out []string, namesDetails bool) {
 	} else {
 		sentences = append(page.Remarks(t.Scope), sentences...)
 	}
-	sentences = append(narrate.ClusterAnswer(&t.verdict), sentences...)
+	sentences = append(narrate.ClusterAnswer(t.verdict), sentences...)
 	hasLongForm := t.Scope.Quorum != "" && page.ShowsAll(t.Paths)
 	if unseen := narrate.UnseenVoters(&t.Scope.Metadata.Quorum); unseen != "" && !hasLongForm {
 		sentences = append(sentences, unseen)
@@ -286,7 +282,7 @@ func (t *Triage) limits() []string {
 func (t *Triage) remarks(all bool) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	out = narrate.CrashRemarks(t.verdict.Crashes.List())
-	out = append(out, narrate.UnreadPeers(&t.verdict), narrate.HarmlessElections(&t.verdict), narrate.LastStart(t.Scope.Metadata.OneDisk.LastStart()))
+	out = append(out, narrate.UnreadPeers(t.verdict), narrate.HarmlessElections(t.verdict), narrate.LastStart(t.Scope.Metadata.OneDisk.LastStart()))
 	if x := t.verdict.Closing; x == nil || x.Check == nil { // the closing check says it for all evidence
 		out = append(out, visible.Escape(narrate.Unseen(t.verdict.Unseen)))
 		if text := narrate.PartlyVisible(t.verdict.Partial); text != "" {

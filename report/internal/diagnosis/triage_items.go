@@ -11,6 +11,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
@@ -19,7 +20,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Triage gathers the verdict over all partitions.
+// Triage prints the verdict. It keeps the text about each partition until the answer of the run is known.
 type Triage struct {
 	Paths *page.Paths
 	Scope *page.Scope
@@ -28,7 +29,12 @@ type Triage struct {
 	// KeptIn is the folder to which this run has written evidence, if any.
 	KeptIn string
 
-	verdict verdict.Case
+	// lossOnly is set for kafsck loss.
+	lossOnly bool
+	own      ownVerdict
+	// answer and verdict are nil until the last partition has been added.
+	answer  *runbook.Answer
+	verdict *verdict.Case
 	items   []item
 	planned map[string]bool // the codes of findings about whole nodes that a plan repairs
 	retried int64
@@ -51,29 +57,33 @@ func (t *Triage) Notes(notes []logdir.Note) { t.items = append(t.items, noteItem
 
 // Errors adds the paths that could not be read.
 func (t *Triage) Errors(list []logdir.PathError) {
-	t.verdict.Unread += len(list)
+	t.own.unread += len(list)
 	t.items = append(t.items, unreadItems(list)...)
 }
 
+func (t *Triage) question() verdict.Question {
+	return verdict.Question{OneBroker: t.OneBroker, LossOnly: t.lossOnly}
+}
+
 // proves reports whether items show their evidence.
-func (t *Triage) proves() bool { return t.verdict.LossOnly || page.ShowsDetail(t.Paths) }
+func (t *Triage) proves() bool { return t.lossOnly || page.ShowsDetail(t.Paths) }
 
 // listsPartitions reports whether each partition with a loss gets a row.
-func (t *Triage) listsPartitions() bool { return t.verdict.LossOnly && t.Paths.ByPartition }
+func (t *Triage) listsPartitions() bool { return t.lossOnly && t.Paths.ByPartition }
 
 // Add adds one partition. Only the text to print is kept.
 func (t *Triage) Add(x *incident.Partition) {
-	t.verdict.OneBroker = t.OneBroker
-	v := t.verdict.Add(x)
+	t.addToOwn(x)
+	v := t.question().Of(x)
 	first, name := len(t.items), page.PartitionLabel(t.Paths, x)
 	t.items = append(t.items, unreadItems(x.Errors)...)
 	t.losses(name, x)
-	keysDiffer := t.verdict.KeysDifferBesideLoss(x)
+	keysDiffer := t.question().KeysDifferBesideLoss(x)
 	if len(verdict.Parts(x)) == 0 {
 		t.heading(name, x, v)
 	} else if t.proves() { // show the partition's other problems as details of its loss
 		it := &t.items[len(t.items)-1]
-		if !t.verdict.LossOnly && !keysDiffer {
+		if !t.lossOnly && !keysDiffer {
 			differences(it, x)
 		}
 		t.leadership(it, x, v.Leader)
@@ -82,8 +92,8 @@ func (t *Triage) Add(x *incident.Partition) {
 		t.items = append(t.items, differingItem(name, x))
 	}
 	for i := range x.Findings {
-		if f := &x.Findings[i]; t.verdict.Listed(x, f) {
-			t.finding(name, f)
+		if f := &x.Findings[i]; t.question().Listed(x, f) {
+			t.finding(name, f, endsShort(x))
 		}
 	}
 	t.retried += x.Retried
@@ -96,7 +106,7 @@ func (t *Triage) losses(name string, x *incident.Partition) {
 	parts := verdict.Parts(x)
 	if prose := narrate.UncommittedProse(name, x); prose != "" && len(parts) == 0 {
 		it := item{group: "uncommitted", prose: prose}
-		if t.verdict.LossOnly {
+		if t.lossOnly {
 			t.evidence(&it, x.Topic, x.Losses)
 		}
 		t.items = append(t.items, it)
@@ -115,7 +125,7 @@ func (t *Triage) losses(name string, x *incident.Partition) {
 		}
 		t.evidence(&it, x.Topic, part.Losses)
 		for i := range part.Losses {
-			if why := part.Losses[i].GroupsUnknown; why != "" && t.verdict.LossOnly {
+			if why := part.Losses[i].GroupsUnknown; why != "" && t.lossOnly {
 				t.groupsUnknown = lists.AppendNew(t.groupsUnknown, why)
 			}
 		}
@@ -159,7 +169,7 @@ func (t *Triage) evidence(it *item, topic string, losses []incident.Loss) {
 
 // heading adds a single item for a partition that has no losses but some other problem.
 func (t *Triage) heading(name string, x *incident.Partition, v verdict.Partition) {
-	it := item{class: t.verdict.Heading(x, v)}
+	it := item{class: t.question().Heading(x, v)}
 	switch it.class {
 	case verdict.OK:
 		return
@@ -299,10 +309,10 @@ func (t *Triage) leadership(it *item, x *incident.Partition, class verdict.Class
 
 // Findings adds the findings that belong to no partition.
 func (t *Triage) Findings(list []finding.Finding) {
-	t.verdict.AddFindings(list)
+	t.own.findings = append(t.own.findings, list...)
 	for i := range list {
 		f := &list[i]
-		if t.finding(visible.Escape(f.At.Partition), f); check.Planned(f) {
+		if t.finding(visible.Escape(f.At.Partition), f, false); check.Planned(f) {
 			if t.planned == nil {
 				t.planned = map[string]bool{}
 			}
@@ -311,11 +321,12 @@ func (t *Triage) Findings(list []finding.Finding) {
 	}
 }
 
-// finding adds one finding. label names its partition, if it has one.
-func (t *Triage) finding(label string, f *finding.Finding) {
-	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: findingPlace(t.Scope, label, f)}
+// finding adds one finding. label names its partition, if it has one, and isShort is set if that log has lost its end.
+func (t *Triage) finding(label string, f *finding.Finding, isShort bool) {
+	it := item{class: t.question().FindingClass(f), group: string(f.Code), prose: findingPlace(t.Scope, label, f)}
 	it.prose += words.If(it.prose == "", "", ": ") + visible.Escape(f.Summary)
-	if t.OneBroker && it.class == verdict.Damaged && t.hasLostEnd(f) {
+	saysLostEnd := isShort && check.Has(f.Code, check.ShortLog)
+	if t.OneBroker && it.class == verdict.Damaged && saysLostEnd {
 		it.group = lostEnds
 	}
 	mayAffectConsumers := f.Code == incident.HangingTransaction || f.Code == finding.OldestSegmentRemoved
@@ -340,11 +351,10 @@ func (t *Triage) finding(label string, f *finding.Finding) {
 // lostEnds is the group of the findings that one power cut leaves in many logs.
 const lostEnds = "lost ends"
 
-// hasLostEnd reports whether a finding of the newest partition says only that its log is too short.
-func (t *Triage) hasLostEnd(f *finding.Finding) bool {
-	l := lists.LastOrNil(t.verdict.Restart.OwnLogs)
-	isShort := l != nil && l.Name == f.At.Partition && l.AtStart == incident.FindsShort
-	return isShort && check.Has(f.Code, check.ShortLog)
+// endsShort reports whether the start of a single broker finds its log of a partition too short.
+func endsShort(x *incident.Partition) bool {
+	l := lists.LastOrNil(verdict.FactsOf(x).OwnLogs)
+	return l != nil && l.AtStart == incident.FindsShort
 }
 
 // harmless counts a note, unless every healthy cluster has such notes.

@@ -23,16 +23,18 @@ func (t *Leaders) addElection(x *incident.Partition, matters bool) {
 	}
 }
 
-// Steps returns the runbook. With Out, it elects the best replicas instead of keeping the current leaders.
-func (t *Leaders) Steps() steps.List {
-	e, state := &t.elections, page.State(t.Paths, t.Scope, "predict leader")
-	e.Dir, e.Epochs, e.Failing, state.Elections = t.Out, t.differ+t.repair > 0, verdict.FailingStarts(t.Starts), e
-	list := runbook.Steps(state)
-	if list.Next() < 0 && e.Needed() {
-		list = append(list, runbook.ToElections(&state.Commands, t.flags()...))
-	}
-	return list
+// Question returns the predicted elections, for the runbook. With Out, that elects the best replicas instead of keeping the
+// current leaders.
+func (t *Leaders) Question() runbook.Question {
+	e := &t.elections
+	e.Dir = t.Out
+	e.Epochs = t.differ+t.repair > 0
+	e.Failing = verdict.FailingStarts(t.Starts)
+	return runbook.Question{Verb: "predict leader", Elections: e, ElectionFlags: t.flags()}
 }
+
+// Steps returns the steps of the answer.
+func (t *Leaders) Steps() steps.List { return page.Answer(t.Paths, t.Scope, t.Question()).Steps }
 
 func (t *Leaders) flags() []string {
 	if t.repaired {

@@ -436,8 +436,7 @@ func (t *History) referral() []string {
 	if !hasLoss && !logsCanDecide {
 		return nil
 	}
-	state := page.State(t.Paths, t.Scope, "history")
-	return runbook.Referral(state.Commands, runbook.StartWarning(state, runbook.Steps(state)))
+	return runbook.Referral(page.Commands(t.Paths), page.Answer(t.Paths, t.Scope, runbook.Question{Verb: "history"}).StartWarning)
 }
 
 // dirs counts the live partition directories of these clusters.

@@ -69,11 +69,13 @@ func (e *Export) Steps() steps.List {
 		}
 		return runbook.Secured(e.removedSteps(), page.Commands(e.Paths).CommandConfig)
 	}
-	state := page.State(e.Paths, &e.Scope, "export")
-	state.Uncollected = e.Uncollected
-	state.Undetermined = e.withoutLeader
-	state.SavedInPart = e.Out != "" && slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
-	return runbook.Steps(state)
+	return page.Answer(e.Paths, &e.Scope, e.Question()).Steps
+}
+
+// Question returns what an export of lost records has left out, for the runbook.
+func (e *Export) Question() runbook.Question {
+	isInPart := e.Out != "" && slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
+	return runbook.Question{Verb: "export", Uncollected: e.Uncollected, Undetermined: e.withoutLeader, SavedInPart: isInPart}
 }
 
 // pendingDeletions warns that a start also carries out the deletions that ZooKeeper has queued.

@@ -3,9 +3,7 @@ package page
 import (
 	"slices"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
 
@@ -19,30 +17,6 @@ const (
 	shownEvents = 3
 	ShownNames  = 5 // the most names that one sentence lists
 )
-
-// EventRows says for each event what happened, what can be recovered, and which groups had read the records.
-func EventRows(p *Paths, events []verdict.Event) []string {
-	var out Lines
-	row := func(label, prose string) { out.Row(BodyIndent, label, prose) }
-	for i, e := range events {
-		if i == shownEvents && !ShowsAll(p) {
-			row("cause", "… and "+words.Count(len(events)-i, "smaller event", "smaller events")+" (--full shows all)")
-			break
-		}
-		prose := narrate.EventProse(&e)
-		if len(events) > 1 && e.Totals.Partitions > 0 {
-			prose += ": " + e.Totals.Phrase()
-		}
-		row("cause", prose)
-		if e.Totals.Partitions > 0 {
-			row("recoverable", narrate.RecoverableProse(e.Totals))
-		}
-		if len(e.Groups) > 0 {
-			row("read by", words.Count(len(e.Groups), "consumer group", "consumer groups")+": "+visible.Clip(visible.Escape(words.Some(e.Groups, ShownNames)), 2*MaxCell))
-		}
-	}
-	return out
-}
 
 // LossTable returns the lost records by topic. Counts that are not part of the headline's
 // total have a unit of their own.

@@ -16,7 +16,7 @@ func ElectionWarning(s *Scope) []string {
 
 // forcedElection completes "DO NOT", or returns "" if no forced election would lose records.
 func forcedElection(s *Scope) string {
-	o := &s.all.Outlook
+	o := &SoFar(s).Outlook
 	if len(o.Unclean) == 0 {
 		return ""
 	}
@@ -25,7 +25,7 @@ func forcedElection(s *Scope) string {
 
 // RebuildLines names the followers that will discard their logs.
 func RebuildLines(s *Scope) []string {
-	o := &s.all.Outlook
+	o := &SoFar(s).Outlook
 	if o.Rebuilds == 0 {
 		return nil
 	}

@@ -9,9 +9,9 @@ import (
 // Referral returns what a verb that answers a question prints in place of its steps: at most one warning, and the command
 // of the verdict. It returns nothing if there is nothing to do.
 func Referral(p *Paths, s *Scope, verb string) []string {
-	state := State(p, s, verb)
-	list := runbook.Steps(state)
-	warning := runbook.StartWarning(state, list)
+	answer := Answer(p, s, runbook.Question{Verb: verb})
+	list := answer.Steps
+	warning := answer.StartWarning
 	if warning == "" && !list.Has(steps.Elect) {
 		warning = words.Prefixed("DO NOT ", forcedElection(s))
 	}
@@ -19,5 +19,5 @@ func Referral(p *Paths, s *Scope, verb string) []string {
 	if (len(list) == 0 || hasOnlyPremise) && warning == "" {
 		return list.Lines(false)
 	}
-	return runbook.Referral(state.Commands, warning)
+	return runbook.Referral(Commands(p), warning)
 }

@@ -12,6 +12,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -84,16 +85,20 @@ type Scope struct {
 	// BeforeRepair is as in the verdict.
 	BeforeRepair []verdict.LostTail `json:"-"`
 
-	all verdict.Case // the state that the runbook is derived from
+	// Verdict is the run's open verdict, and Answer its result once the last partition has been added. The printers only show
+	// that. If the caller gives neither, they make their own.
+	Verdict *verdict.Case   `json:"-"`
+	Answer  *runbook.Answer `json:"-"`
+
+	own ownVerdict
 }
 
-// Add counts a partition. absent are the brokers whose replica of it is not among the inputs.
+// Add counts a partition, and adds it to the verdict. absent are the brokers whose replica of it is not among the inputs.
 func (s *Scope) Add(p *incident.Partition, absent []int32) {
+	s.openVerdict().Add(p)
 	s.Partitions++
 	s.Known.Add(p)
 	s.Quick.Add(p)
-	s.all.OneBroker = s.Brokers-s.Controllers-s.ExtraCopies <= 1
-	s.all.Add(p)
 	for _, c := range p.Copies {
 		if !c.State.IsSetAside() {
 			s.Replicas++
@@ -114,8 +119,8 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	if s.Uncompared == nil {
 		s.Uncompared = verdict.UncomparedDirs(p)
 	}
-	s.Compared = s.all.Seen.Paired
-	s.Removed = s.all.Seen.Removed
+	s.Compared = SoFar(s).Seen.Paired
+	s.Removed = SoFar(s).Seen.Removed
 	s.AddFindings(p.Findings)
 	for i := range p.Divergences {
 		switch d := &p.Divergences[i]; {
@@ -190,7 +195,7 @@ func (s *Scope) evidenceLines() []string {
 // BriefScope is CheckedLine for an answer that must fit a screen. Each limit of the run gets a clause, and --full has
 // the sentences. isShortened reports that there is such a clause.
 func BriefScope(s *Scope) (lines []string, isShortened bool) {
-	if s.Known.Present || s.all.Missing().Partitions == 0 { // a past incident takes no room from a new loss
+	if s.Known.Present || SoFar(s).Missing().Partitions == 0 { // a past incident takes no room from a new loss
 		lines = s.knownLines()
 	}
 	lines = append(lines, s.evidenceLines()...)
@@ -269,7 +274,7 @@ func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Omitted = inc.Omitted()
 	s.BriefBundles = verdict.BriefBundleScope(inc.Case)
 	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
-	s.Metadata, s.ExtraCopies, s.all.Disks = verdict.MetadataOf(inc.Clusters), 0, verdict.DisksOf(inc)
+	s.Metadata, s.ExtraCopies, s.own.disks = verdict.MetadataOf(inc.Clusters), 0, verdict.DisksOf(inc)
 	for _, cl := range inc.Clusters {
 		s.ExtraCopies += len(cl.Brokers) + len(cl.Earlier) - len(slices.Compact(cl.Refs()))
 		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)
@@ -317,7 +322,7 @@ func (s *Scope) counted() string {
 // OkWord returns the status word of a prediction that found nothing wrong. It is "OK?" if an input was not read, or if
 // a missing disk might show that a start is unsafe.
 func OkWord(s *Scope) string {
-	if s.Errors > 0 || s.Wait().Doubts() || s.all.Seen.By[verdict.NoSegments] > 0 {
+	if s.Errors > 0 || s.Wait().Doubts() || SoFar(s).Seen.By[verdict.NoSegments] > 0 {
 		return s.Quick.Word("OK?")
 	}
 	return s.Quick.Word("OK")
@@ -325,11 +330,11 @@ func OkWord(s *Scope) string {
 
 // Covered returns what the run has covered.
 func Covered(s *Scope) *verdict.Coverage {
-	return &verdict.Coverage{History: s.History, Omitted: s.Omitted, Seen: s.all.Seen, Quick: s.Quick, Period: s.Period}
+	return &verdict.Coverage{History: s.History, Omitted: s.Omitted, Seen: SoFar(s).Seen, Quick: s.Quick, Period: s.Period}
 }
 
 // HasLoss reports whether records are gone that may have been committed.
-func HasLoss(s *Scope) bool { return s.all.Gone.Partitions > 0 }
+func HasLoss(s *Scope) bool { return SoFar(s).Gone.Partitions > 0 }
 
 // AllClear lays out a claim of the coverage.
 func AllClear(word, text string) []string { return Wrap(fmt.Sprintf("%-6s ", word), text) }

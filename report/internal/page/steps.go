@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -12,7 +11,9 @@ import (
 )
 
 // Wait returns the missing disks that may decide what is lost.
-func (s *Scope) Wait() verdict.Wait { return s.all.Advice.Wait.Given(s.HotCopies, s.Controllers > 0) }
+func (s *Scope) Wait() verdict.Wait {
+	return SoFar(s).Advice.Wait.Given(s.HotCopies, s.Controllers > 0)
+}
 
 // Commands returns what the runbook needs to write commands. p may be nil.
 func Commands(p *Paths) runbook.Commands {
@@ -39,23 +40,6 @@ func Commands(p *Paths) runbook.Commands {
 		c.Out = func(name string) string { return filepath.Join(p.OutDir, name) }
 	}
 	return c
-}
-
-// State returns the state of the cluster as far as a verb has seen it.
-func State(p *Paths, s *Scope, verb string) runbook.State {
-	c := s.all
-	c.AddFindings(s.NodeFindings)
-	c.Unread, c.History, c.Empty = s.Errors, s.History, s.Partitions+s.MetadataLogs+len(s.NodeFindings) == 0
-	c.Closing = s.Closing
-	return runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, Verb: verb, Metadata: s.Metadata}
-}
-
-// Steps returns what remains to be done after a verb that only reads the inputs.
-func Steps(p *Paths, s *Scope, verb string) steps.List { return runbook.Steps(State(p, s, verb)) }
-
-// PredictedSteps is Steps for predict start, which knows more about the starts than the other verbs.
-func PredictedSteps(p *Paths, s *Scope, starts []*incident.BrokerStart, effects verdict.StartEffects) steps.List {
-	return runbook.AfterPrediction(State(p, s, "predict start"), starts, effects)
 }
 
 // WithSteps returns a text that ends with the steps, unless the caller takes them itself.

@@ -72,7 +72,7 @@ func (t *Starts) verdicts(isHeldBack bool) (out narrate.Blocks) {
 // One broker of several is never OK, because a loss shows only beside the other replicas.
 func (t *Starts) okWord() string {
 	if t.lacksOtherBrokers() {
-		return page.State(t.Paths, t.Scope, "predict start").Case.Word(verdict.OK)
+		return page.SoFar(t.Scope).Word(verdict.OK)
 	}
 	return words.If(len(t.conditions()) > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"kafsck/finding"
 	"kafsck/incident"
@@ -18,13 +19,14 @@ import (
 // results is what one pass over all partitions has found so far.
 type results struct {
 	// Summaries are the analysed partitions, by index into Refs; nil means not yet.
-	Summaries []*Summary
-	analysed  int
-	overall   verdict.Case
-	Findings  []*FindingRef    // in the order of analysis
-	worst     *finding.Finding // the first finding of the worst severity below a loss, as the verdict's example
-	keptBytes int              // memory used by the findings that are kept in full
-	unread    []string         // failed reads, each once, at most maxUnread
+	Summaries    []*Summary
+	analysed     int
+	overall      verdict.Case      // still open
+	nodeFindings []finding.Finding // those that belong to no partition
+	Findings     []*FindingRef     // in the order of analysis
+	worst        *finding.Finding  // the first finding of the worst severity below a loss, as the verdict's example
+	keptBytes    int               // memory used by the findings that are kept in full
+	unread       []string          // failed reads, each once, at most maxUnread
 
 	logBytes, unreadBytes int64 // sums over Summaries
 }
@@ -70,7 +72,7 @@ func analyseAll(src *Source, kind pass) ui.Task {
 			progress = ui.Progress(ctx, "analysing", src.Bytes, true)
 		}
 		inc := src.Incident.With(func(o *incident.Options) { o.Progress, o.Quick = progress, kind == quickPass })
-		v := verdict.Begin(inc, src.Findings, finding.Warning)
+		v := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 		var chunk AnalysedChunk
 		send := func() bool {
 			lists.Last(chunk).Verdict = new(v.Snapshot())
@@ -95,9 +97,7 @@ func analyseAll(src *Source, kind pass) ui.Task {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		later := inc.LaterFindings()
-		v.AddFindings(later)
-		return analysisDone{inc.Errors, later, *v}
+		return analysisDone{inc.Errors, inc.LaterFindings(), *v}
 	})
 }
 
@@ -105,7 +105,7 @@ func analyseAll(src *Source, kind pass) ui.Task {
 // results go to Apply.
 func (w *Session) Load() ui.Task {
 	if w.Source != nil {
-		w.results, w.verifying, w.steps = *w.newResults(), nil, nil
+		w.results, w.verifying, w.decided = *w.newResults(), nil, nil
 		w.Round++
 		w.Complete, w.stopped, w.recent, w.preliminary = false, false, nil, w.Source.Quick
 		if w.preliminary {
@@ -125,7 +125,7 @@ func (w *Session) Load() ui.Task {
 
 // Apply records a result of Load and returns the next task, if any.
 func (w *Session) Apply(result any) ui.Task {
-	w.steps = nil
+	w.decided = nil
 	switch v := result.(type) {
 	case error:
 		if w.stopped = w.Source != nil; !w.stopped {
@@ -152,6 +152,7 @@ func (w *Session) endPass(done analysisDone) ui.Task {
 		w.Round++
 	}
 	w.Complete, w.overall = true, done.verdict
+	w.nodeFindings = slices.Concat(w.Source.Findings, done.findings)
 	for i := range done.findings {
 		w.addFinding(&w.results, -1, 0, &done.findings[i])
 	}
@@ -164,7 +165,7 @@ func (w *Session) endPass(done analysisDone) ui.Task {
 
 // newResults returns what is known before any partition is read.
 func (w *Session) newResults() *results {
-	r := &results{Summaries: make([]*Summary, len(w.Refs))}
+	r := &results{Summaries: make([]*Summary, len(w.Refs)), nodeFindings: w.Source.Findings}
 	r.addUnread(w.Source.Incident.Case.Errors)
 	r.addUnread(w.Source.Incident.Errors)
 	for i := range w.Source.Findings {

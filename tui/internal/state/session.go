@@ -13,7 +13,6 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
@@ -40,8 +39,8 @@ type Session struct {
 	Round             int            // changes whenever the results are replaced
 	Kafka             broker.Version // the release to predict for; zero if the user named none
 
-	// steps are kept until the results change, since choosing a name for a new file looks at the disk.
-	steps *steps.List
+	// decided is kept until the results change, since choosing a name for a new file looks at the disk.
+	decided *runbook.Answer
 	// recent holds the newest full results, at most maxRecent. Any other partition is analysed again when its screen
 	// opens.
 	recent []cachedPartition

@@ -28,9 +28,6 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		lines.At(narrate.LevelDamage, runbook.UnfinishedWord, runbook.UnfinishedWord+": "+u.Sentence())
 	}
 	v := w.verdict()
-	if w.Source.Commands.Folder != nil {
-		v.Closing.Open = w.Complete && runbook.IsOpen(w.Steps())
-	}
 	class, progress := v.Class(), ""
 	if done := words.Comma(w.analysed) + " of " + words.Partitions(len(w.Refs)) + " analysed"; !w.Complete {
 		progress = words.If(w.stopped, " (stopped: "+done+")", " so far ("+done+")")
@@ -38,13 +35,12 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	if class == verdict.OK && !w.Complete {
 		return append(lines, narrate.Line{Text: "Nothing found" + progress + "."})
 	}
-	v.Quick.Used = w.preliminary || w.unreadBytes > 0
 	back := narrate.WayBack{Remains: &v.Remains}
-	headlines := narrate.Headlines(&v)
+	headlines := narrate.Headlines(v)
 	// With several kinds of missing records, the sentences would fill the screen. The table names who holds the records.
 	brief := len(headlines) > 1 && headlines[1].Class >= verdict.Repairable
 	for i, h := range headlines {
-		text := words.If(brief, h.Word+": "+h.Text, h.Sentence(&v)) + words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known), ".")
+		text := words.If(brief, h.Word+": "+h.Text, h.Sentence(v)) + words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known), ".")
 		if f := w.worst; f != nil && v.FindingClass(f) == h.Class && h.Class != verdict.OK {
 			text += " For example" + words.Prefixed(words.If(f.At.Partition == "", " on ", " in "), narrate.Place(f.At.Partition, f.At.Broker, nil)) + ": " + f.Summary + "."
 		} else if h.Deleted {
@@ -55,7 +51,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	if class <= verdict.Warning {
 		clusters := w.Source.Incident.Clusters
 		_, controllers := w.Nodes()
-		for _, l := range (narrate.Premises{Metadata: verdict.MetadataOf(clusters), Absent: v.Seen.Absent, Controller: controllers > 0}).Reservations(&v) {
+		for _, l := range (narrate.Premises{Metadata: verdict.MetadataOf(clusters), Absent: v.Seen.Absent, Controller: controllers > 0}).Reservations(v) {
 			lines.At(l.Level, l.Label, l.Label+": "+l.Text)
 		}
 	}
@@ -65,14 +61,14 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	if v.Unread > 0 {
 		lines.At(narrate.LevelUnread, "", "Not read: "+words.Some(w.unread, 1)+".")
 	}
-	if story, _ := narrate.WhatHappened(&v); story != "" {
+	if story, _ := narrate.WhatHappened(v); story != "" {
 		lines.Add("", story)
 	}
 	if w.verifying != nil {
-		full := w.verifying.verdict()
+		full := w.verifying.finish(w.Source)
 		for _, k := range full.Classes() {
 			if k > verdict.Warning && !slices.Contains(v.Classes(), k) {
-				lines.At(narrate.ClassLevel(k), "", narrate.HeadlineOf(&full, k).Sentence(&full)+" so far.")
+				lines.At(narrate.ClassLevel(k), "", narrate.HeadlineOf(full, k).Sentence(full)+" so far.")
 			}
 		}
 	}
@@ -84,19 +80,29 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	return lines
 }
 
-func (r *results) verdict() verdict.Case {
-	v := r.overall
-	v.Unread = len(r.unread)
-	return v
+// finish returns the verdict on what a pass has analysed so far.
+func (r *results) finish(src *Source) *verdict.Case {
+	return verdict.Finish(&r.overall, verdict.Ending{Findings: r.nodeFindings, Unread: len(r.unread), Closing: src.Closing, BeforeRepair: src.BeforeRepair})
 }
 
-func (w *Session) verdict() verdict.Case {
-	v := w.results.verdict()
-	if w.Source != nil {
-		v.Closing = w.Source.Closing
-		v.BeforeRepair = w.Source.BeforeRepair
+// answer decides once for each result that has arrived.
+func (w *Session) answer() *runbook.Answer {
+	if w.decided == nil {
+		commands := w.Source.Commands
+		commands.Again = w.Command
+		w.decided = runbook.Decide(runbook.StateOf(w.Source.Incident, w.finish(w.Source), commands), runbook.Question{})
 	}
-	return v
+	return w.decided
+}
+
+func (w *Session) verdict() *verdict.Case {
+	switch {
+	case w.Source == nil:
+		return new(verdict.Case)
+	case !w.Complete: // the steps do not show yet whether an incident is open
+		return w.finish(w.Source)
+	}
+	return w.answer().Case
 }
 
 func (w *Session) assumptions() []string {
@@ -141,14 +147,7 @@ func (w *Session) Recoverable() bool {
 }
 
 // Steps returns the runbook for the partitions that have been analysed so far.
-func (w *Session) Steps() steps.List {
-	if w.steps == nil {
-		v, commands := w.verdict(), w.Source.Commands
-		commands.Again = w.Command
-		w.steps = new(runbook.Steps(runbook.StateOf(w.Source.Incident, &v, commands)))
-	}
-	return *w.steps
-}
+func (w *Session) Steps() steps.List { return w.answer().Steps }
 
 // showsSteps reports whether enough has been read for more than the warnings. A start waits for the verification.
 func (w *Session) showsSteps() bool {
@@ -159,14 +158,14 @@ func (w *Session) showsSteps() bool {
 // steps.
 func (w *Session) Details() (lines []string) {
 	v := w.verdict()
-	_, reported := narrate.WhatHappened(&v)
+	_, reported := narrate.WhatHappened(v)
 	for _, l := range slices.Concat(w.Statements(), w.ScopeNote()) {
 		lines = append(lines, l.Text)
 	}
-	for _, h := range narrate.Headlines(&v) {
+	for _, h := range narrate.Headlines(v) {
 		if h.Class >= verdict.Repairable {
 			lines = append(lines, "", h.Word)
-			for _, l := range narrate.LossSummary(&v, h.Class, reported, math.MaxInt) {
+			for _, l := range narrate.LossSummary(v, h.Class, reported, math.MaxInt) {
 				lines = append(lines, fmt.Sprintf("  %-11s  %s", l.Label, l.Text))
 			}
 		}

@@ -1,0 +1,113 @@
+package runbook
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/repair"
+)
+
+// Question is what a verb adds to the state of its inputs.
+type Question struct {
+	// Verb is "" for the verdict.
+	Verb string
+	// SavedInPart, Uncollected, Undetermined, Planned and Elections are as in State.
+	SavedInPart               bool
+	Uncollected, Undetermined []string
+	Planned                   *Planned
+	Elections                 *Elections
+	// ElectionFlags are those with which the elections were predicted.
+	ElectionFlags []string
+	// Groups and Prediction are nil unless the verb has examined consumer groups, or has predicted starts.
+	Groups     *Groups
+	Prediction *Prediction
+}
+
+// Groups is what consumer groups need.
+type Groups struct {
+	// Resets move the groups past a loss, and WaysBack to the records that they may have skipped.
+	Resets, WaysBack steps.List
+	// IsBlocked is set if a group has a problem that no reset may cure.
+	IsBlocked bool
+}
+
+// Prediction has the predicted start of each broker.
+type Prediction struct {
+	Starts  []*incident.BrokerStart
+	Effects verdict.StartEffects
+}
+
+// Answer is the result of a run, which every output only shows.
+type Answer struct {
+	Case  *verdict.Case
+	Steps steps.List
+	// StartWarning is the sentence for a verb that shows no steps, or "".
+	StartWarning string
+	// ClusterOffer says that the cluster can take over the checks of the steps, or is "".
+	ClusterOffer string
+	// HasRejoined is set if no step is left because the broker's start has truncated nothing.
+	HasRejoined bool
+}
+
+// NewState puts together the state of one piece of evidence, from the finished verdict on it.
+func NewState(c *verdict.Case, commands Commands, m verdict.Metadata, hotCopies []incident.HotCopy) State {
+	return State{Case: c, Commands: commands, Metadata: m, Wait: c.Advice.Wait.Given(hotCopies, len(m.Controllers) > 0), HotCopies: hotCopies}
+}
+
+// With returns a state with what a verb has added.
+func With(s State, q Question) State {
+	s.Verb = q.Verb
+	s.SavedInPart = q.SavedInPart
+	s.Uncollected = q.Uncollected
+	s.Undetermined = q.Undetermined
+	s.Planned = q.Planned
+	s.Elections = q.Elections
+	if q.Groups != nil {
+		s.Resets = q.Groups.Resets
+	}
+	return s
+}
+
+// Decide returns the answer to a verb's question.
+func Decide(s State, q Question) *Answer {
+	s = With(s, q)
+	list := stepsFor(s, q)
+	a := &Answer{Case: s.Case, Steps: list, StartWarning: StartWarning(s, list), ClusterOffer: OfferCluster(list, s.Commands)}
+	a.HasRejoined = len(list) == 0 && HasRejoined(s)
+	hasFolder := s.Folder != nil && s.Case.Closing != nil
+	if hasFolder && IsOpen(list) {
+		a.Case = verdict.WithOpenSteps(s.Case)
+	}
+	return a
+}
+
+func stepsFor(s State, q Question) steps.List {
+	switch {
+	case q.Groups != nil:
+		return Secured(slices.Concat(ForGroups(s, q.Groups.IsBlocked), q.Groups.WaysBack), s.CommandConfig)
+	case q.Prediction != nil:
+		return AfterPrediction(s, q.Prediction.Starts, q.Prediction.Effects)
+	}
+	list := Steps(s)
+	if q.Elections != nil && q.Elections.Needed() && list.Next() < 0 {
+		return append(list, ToElections(&s.Commands, q.ElectionFlags...))
+	}
+	return list
+}
+
+// TrialPlan makes the plan that Decide would ask Commands.TryPlan for, for a caller that must not read logs at that time.
+// It returns nil if none is needed.
+func TrialPlan(s State) (plan *repair.Plan) {
+	try := s.TryPlan
+	if try == nil {
+		return nil
+	}
+	s.TryPlan = func(partitions []string) *repair.Plan {
+		plan = try(partitions)
+		return plan
+	}
+	newRunbook(s).judgement()
+	return plan
+}
