@@ -197,3 +197,9 @@ func (l *Log) TransactionsAcross(ctx context.Context, cut int64) (out []Transact
 func (l *Log) HasTransactions() bool {
 	return l.Txns != nil && l.Txns.Any() || l.collected != nil && l.collected.transactional
 }
+
+// EndsBelowHighWatermark reports whether the checkpoint has offsets as committed that the log lacks. In a copy of a running
+// broker, the checkpoint may simply be the newer file.
+func (l *Log) EndsBelowHighWatermark() bool {
+	return l.HighWatermark != nil && *l.HighWatermark > l.LogEndOffset
+}

@@ -30,7 +30,7 @@ func classifyEnds(inc *model.Inputs, p *model.Partition) {
 
 func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.LogEnd {
 	w, l := c.Disk.Window, c.Log
-	short := l.HighWatermark != nil && *l.HighWatermark > l.LogEndOffset
+	short := l.EndsBelowHighWatermark()
 	switch {
 	case w.State == copywindow.Stopped:
 		return model.EndFinal

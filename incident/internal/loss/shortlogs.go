@@ -32,8 +32,7 @@ type shortLog struct {
 // shortNow describes a replica that ends below its checkpointed high watermark, or returns nil.
 func shortNow(p *model.Partition, c *model.Copy) *shortLog {
 	l := c.Log
-	isShort := l.HighWatermark != nil && *l.HighWatermark > l.LogEndOffset
-	if !isShort || c.End != model.EndFinal || c.Clipped {
+	if !l.EndsBelowHighWatermark() || c.End != model.EndFinal || c.Clipped {
 		return nil
 	}
 	w := datedWatermark(p, c)

@@ -109,8 +109,7 @@ func isFit(p *model.Partition, c *model.Copy) bool {
 	})
 	isDamage := func(a replica.Anomaly) bool { // a preallocated segment ends in zeros while its broker runs
 		isLast := a.Segment == len(c.Log.Segments)-1
-		hasAllCommitted := c.Log.HighWatermark == nil || *c.Log.HighWatermark <= c.Log.LogEndOffset
-		return a.Kind != replica.ZeroTail || !isLast || !hasAllCommitted
+		return a.Kind != replica.ZeroTail || !isLast || c.Log.EndsBelowHighWatermark()
 	}
 	isDamaged := lacksRecords || (slices.ContainsFunc(c.Log.Damage(true), isDamage) && !c.Hot())
 	isStopped := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped

@@ -29,8 +29,8 @@ func (p *Partition) PastOf(c *Copy) (past extent.Past) {
 
 func checkpointMarks(c *Copy) (marks []extent.Mark) {
 	l := c.Log
-	if hw := l.HighWatermark; hw != nil && *hw > l.LogEndOffset {
-		marks = append(marks, extent.Mark{Kind: extent.HighWatermark, Offset: *hw, File: l.HighWatermarkFile})
+	if l.EndsBelowHighWatermark() {
+		marks = append(marks, extent.Mark{Kind: extent.HighWatermark, Offset: *l.HighWatermark, File: l.HighWatermarkFile})
 	}
 	if point := l.RecoveryPoint; point != nil && *point > l.LogEndOffset {
 		marks = append(marks, extent.Mark{Kind: extent.RecoveryPoint, Offset: *point, File: l.Partition.LogDir.RecoveryPoints.File})

@@ -47,7 +47,7 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	own := findingsOf(p, c)
 	addFindings(&x, own)
 	// If the directory may be a hot copy, no finding says so. But the steps start the disk as they see it.
-	x.IsShort = x.IsShort || endsBelowHighWatermark(c.Log)
+	x.IsShort = x.IsShort || c.Log.EndsBelowHighWatermark()
 	x.MayLackMarker = x.IsShort && c.Log.Txns != nil && len(c.Log.Txns.Open) > 0
 	if x.IsShort || (x.AtStart != model.FindsIntact && x.AtStart != model.Misreads) {
 		x.UnreadISR = model.UnreadISR(p)
@@ -64,10 +64,6 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	}
 	applyAnswer(&x, p, c)
 	return x
-}
-
-func endsBelowHighWatermark(l *replica.Log) bool {
-	return l.HighWatermark != nil && l.LogEndOffset < *l.HighWatermark
 }
 
 // addMembers adds what the ISR and the ELR say about a replica.

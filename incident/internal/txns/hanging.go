@@ -80,7 +80,7 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 // mayFetchMarker reports whether the marker can have been in an end that this replica has lost or not fetched yet. A
 // transaction that was overdue before the log ended hangs on the other replicas too.
 func (j *hanging) mayFetchMarker(c *model.Copy, t *replica.Transaction) bool {
-	isShort := c.Log.HighWatermark != nil && *c.Log.HighWatermark > c.Log.LogEndOffset
+	isShort := c.Log.EndsBelowHighWatermark()
 	mayHaveLostEnd := !c.Log.Partition.LogDir.CleanShutdown && !c.Log.Partition.LogDir.InUse()
 	lastMs := max(t.LastMs, t.BeforeMs) // a producer can give its records older times
 	isRecent := lastMs >= c.Log.MaxTimestamp-j.opt.MaxTimeout.Milliseconds() && c.EpochAt(t.Last) == c.Log.Lineage.Latest()
