@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/internal/quorum"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/missingdirs"
 	"kafsck/logdir"
 )
 
@@ -68,7 +69,8 @@ func CheckInputs(inc *model.Inputs) (out []finding.Finding) {
 
 // MissingPartitions names the selected partitions that had records and are still assigned to brokers among the inputs,
 // but have no directory on any of them. They were removed or left out of the copy, and in both cases no verdict covers
-// them. It also names the partitions whose only disks are missing.
+// them. It also names the partitions whose only disks are missing. With metadata it does not ask missingdirs, because it goes
+// by the assignment, and a directory on any broker will do.
 func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 	for _, cl := range inc.Clusters {
 		if cl.State == nil || len(cl.State.Topics) == 0 {
@@ -139,14 +141,14 @@ func onlyInCheckpoints(inc *model.Inputs, cl *model.Cluster) (out []logdir.PathE
 				continue
 			}
 			var names []string
-			for _, e := range d.RecoveryPoints.Entries {
-				name := fmt.Sprintf("%s-%d", e.Topic, e.Partition)
-				if isAccounted[name] || !inc.Selects(e.Topic, e.Partition) {
+			for _, p := range missingdirs.Of(d) {
+				_, hasRecoveryPoint := d.RecoveryPoints.Lookup(p.Topic, p.Number)
+				if !hasRecoveryPoint || isAccounted[p.Name] || !inc.Selects(p.Topic, p.Number) {
 					continue
 				}
-				if _, file := model.CheckpointedRange([]*logdir.LogDir{d}, e.Topic, e.Partition); file != nil {
-					isAccounted[name] = true
-					names = append(names, name)
+				if _, file := model.CheckpointedRange([]*logdir.LogDir{d}, p.Topic, p.Number); file != nil {
+					isAccounted[p.Name] = true
+					names = append(names, p.Name)
 				}
 			}
 			if len(names) > 0 {

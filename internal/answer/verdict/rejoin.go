@@ -12,6 +12,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/restorecall"
+	"kafsck/internal/logs/missingdirs"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -123,36 +124,25 @@ func userOf(b *logdir.Broker) string {
 	return ""
 }
 
-// missingLogs finds the partitions that have a line in a checkpoint, and no directory on any disk of the broker.
+// missingLogs describes the missing directories of a broker, apart from those that the metadata do not assign to it.
 func missingLogs(cl *incident.Cluster, b *logdir.Broker) (list []OwnLog) {
 	seen := map[string]bool{}
 	for _, d := range b.Dirs {
-		for _, p := range d.Partitions {
-			seen[p.Name()] = true
-		}
-	}
-	for _, d := range b.Dirs {
-		for _, file := range []*logdir.CheckpointFile{d.HighWatermarks, d.RecoveryPoints} {
-			if file == nil || file.Malformed != nil {
+		for _, p := range missingdirs.Of(d) {
+			if seen[p.Name] {
 				continue
 			}
-			for _, e := range file.Entries {
-				name := fmt.Sprint(e.Topic, "-", e.Partition)
-				if seen[name] || e.Offset <= 0 {
-					continue
-				}
-				seen[name] = true
-				x := OwnLog{ElectedPartition: incident.ElectedPartition{Name: name, Topic: e.Topic, Number: e.Partition}, IsMissing: true}
-				x.OwnLog = incident.OwnLog{Broker: cl.BrokerRefs[b], LogDir: d.Path, HasCleanMarker: d.CleanShutdown}
-				if d.CleanerOffsets != nil {
-					_, x.IsCleaned = d.CleanerOffsets.Lookup(e.Topic, e.Partition)
-				}
-				changes := changesOf(cl, e.Topic, e.Partition)
-				x.Standing = incident.StandingOf(changes, x.Broker)
-				x.IsUnelectable = len(changes) > 0 && incident.IsUnelectable(lists.LastOrNil(changes), x.Broker)
-				if cl.State == nil || (len(changes) > 0 && x.Broker.In(lists.Last(changes).Replicas)) {
-					list = append(list, x)
-				}
+			seen[p.Name] = true
+			x := OwnLog{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, IsMissing: true}
+			x.OwnLog = incident.OwnLog{Broker: cl.BrokerRefs[b], LogDir: d.Path, HasCleanMarker: d.CleanShutdown}
+			if d.CleanerOffsets != nil {
+				_, x.IsCleaned = d.CleanerOffsets.Lookup(p.Topic, p.Number)
+			}
+			changes := changesOf(cl, p.Topic, p.Number)
+			x.Standing = incident.StandingOf(changes, x.Broker)
+			x.IsUnelectable = len(changes) > 0 && incident.IsUnelectable(lists.LastOrNil(changes), x.Broker)
+			if cl.State == nil || (len(changes) > 0 && x.Broker.In(lists.Last(changes).Replicas)) {
+				list = append(list, x)
 			}
 		}
 	}
