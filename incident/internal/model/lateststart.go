@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/internal/logs/extent"
+	"kafsck/internal/logs/processes"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -226,7 +227,7 @@ func (e *lateEntry) mayBeUndone() bool {
 	if len(runs) == 0 || len(e.p.Changes) == 0 {
 		return (e.hasLed() || e.isShared() || e.p.isRepartition()) && !e.isContradicted()
 	}
-	hasCrashed := slices.ContainsFunc(runs, func(r Run) bool { return r.Replaced.Recorded() && !r.ShutDown() })
+	hasCrashed := slices.ContainsFunc(runs, processes.MayHaveRestartedUncleanly)
 	return (hasCrashed || e.p.LacksElectionAfter(e.Epoch)) && (e.mayComeFromLeader() || e.isShared())
 }
 

@@ -3,6 +3,7 @@ package model
 import (
 	"slices"
 
+	"kafsck/internal/logs/processes"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -37,6 +38,6 @@ func (p *Partition) wasCutBeforeRestart(c *Copy) bool {
 		return false
 	}
 	isFromElection := c.Broker.Is(p.Changes[at].Leader) && written.Add(-CopySlack).UnixMilli() <= p.Changes[at].TimeMs
-	hasCrashed := slices.ContainsFunc(p.Cluster.Runs[c.Broker.ID], func(r Run) bool { return r.Replaced.Recorded() && !r.ShutDown() })
+	hasCrashed := slices.ContainsFunc(p.Cluster.Runs[c.Broker.ID], processes.MayHaveRestartedUncleanly)
 	return isFromElection && hasCrashed
 }

@@ -6,6 +6,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/processes"
 )
 
 // shortRestart is a start after which a leader gave lost offsets to new records within the same leader epoch, as a single node
@@ -21,7 +22,7 @@ func shortRestartsOf(p *model.Partition, leader *model.Copy, losses []model.Loss
 		}
 		previousMs, isReused := batchBefore(leader, *l.From)
 		crashed, found := lists.Find(p.Cluster.Runs[leader.Broker.ID], func(r model.Run) bool {
-			return !r.ShutDown() && r.Replaced.TimeMs > previousMs
+			return processes.MayHaveRestartedUncleanly(r) && r.Replaced.TimeMs > previousMs
 		})
 		if isReused && found {
 			out = append(out, shortRestart{*l.From, crashed.Replaced.TimeMs})

@@ -58,6 +58,9 @@ type Run struct {
 // ShutDown reports whether the process began a controlled shutdown, and nothing shows that it ended before the flush.
 func (r *Run) ShutDown() bool { return r.Stopping.Recorded() && !r.Interrupted }
 
+// MayHaveRestartedUncleanly reports whether another process has followed, and nothing shows a shutdown in between.
+func MayHaveRestartedUncleanly(r Run) bool { return r.Replaced.Recorded() && r.Ending > BeganShutdown }
+
 // Left reports whether kafsck prestart kept an end between this process and the next one.
 func (r *Run) Left(end *bundle.LogEnd) bool {
 	writtenUs := end.CheckpointUs
