@@ -1,7 +1,6 @@
 package crash
 
 import (
-	"cmp"
 	"slices"
 
 	"kafsck/commitment"
@@ -33,7 +32,10 @@ func (j judge) markLowerBounds(crashes []model.Crash) {
 		case j.endsInStray(l):
 			l.UncountedAfter = strayMayEndLater
 		}
-		l.Uncounted = cmp.Or(l.Uncounted, l.UncountedAfter)
+		if l.Uncounted == "" && l.UncountedAfter != "" {
+			l.Uncounted = l.UncountedAfter
+			l.IsUncountedOnlyAfter = true
+		}
 	}
 }
 

@@ -43,6 +43,8 @@ type Loss struct {
 	// Uncounted says which further records the same fault may have taken, although no input shows them. UncountedAfter
 	// says that of the records after To, and Uncounted repeats it if there are no others. Read both through More.
 	Uncounted, UncountedAfter string
+	// IsUncountedOnlyAfter is set if Uncounted is that repetition.
+	IsUncountedOnlyAfter bool `cbor:",omitempty"`
 	// UncountedFrom is set if those records lie directly below From. It is their first offset, usually the fork.
 	UncountedFrom *int64
 	// Uncopied is set if the records are in earlier segments than those among the inputs.
@@ -89,6 +91,7 @@ func IsOnlyAcknowledged(l *Loss) bool {
 func (l Loss) AsHeld() Loss {
 	l.Uncounted = ""
 	l.UncountedAfter = ""
+	l.IsUncountedOnlyAfter = false
 	l.UncountedFrom = nil
 	return l
 }

@@ -23,7 +23,7 @@ type More struct {
 
 // More lists the reasons why the loss may be larger. Everything that says "at least" goes by this list.
 func (l *Loss) More() (list []More) {
-	if l.Uncounted != l.UncountedAfter {
+	if l.Uncounted != "" && !l.IsUncountedOnlyAfter {
 		list = append(list, More{Side: Below, Why: l.Uncounted})
 	}
 	if l.UncountedAfter != "" {
