@@ -7,6 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 )
 
 // Scope says how much must be seen to raise a code.
@@ -71,7 +72,7 @@ func Lookup(code finding.Code) (Code, bool) {
 func Planned(f *finding.Finding) bool {
 	c := byCode[f.Code]
 	smallFile := f.Code == finding.EpochFileMalformed || f.Code == finding.PartitionMetadataMalformed || f.Code == finding.QuorumState
-	if strings.Contains("/"+f.At.File, "/__cluster_metadata-0/") && !smallFile {
+	if strings.Contains("/"+f.At.File, "/"+metalog.Dir+"/") && !smallFile {
 		return false
 	}
 	return !f.Unrepairable && c.Plan > finding.Note && f.Severity >= c.Plan

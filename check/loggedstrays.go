@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/words"
 	"kafsck/serverlog"
 )
@@ -17,7 +18,7 @@ func (x *FailedStart) noteDiscarded(files []*serverlog.File) {
 		for _, e := range f.Events {
 			entry := serverlog.Entry{File: f.Name, Line: e.Line, TimeMs: e.TimeMs, Lines: []string{e.Text}}
 			switch {
-			case e.Kind == serverlog.DamageTruncated && e.Topic == "__cluster_metadata" && e.Offset == 0:
+			case e.Kind == serverlog.DamageTruncated && e.Topic == metalog.Topic && e.Offset == 0:
 				emptied = new(entry)
 			case e.Kind == serverlog.DirRenamed && strings.HasSuffix(e.Dir, "-stray"):
 				renamed = new(entry)

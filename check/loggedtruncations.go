@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/spans"
 	"kafsck/serverlog"
 )
@@ -151,7 +152,7 @@ func linesAboutLoss(files []*serverlog.File, selects func(string, int32) bool) (
 				continue
 			}
 			topic := cmp.Or(e.Topic, names[e.TopicID], fmt.Sprint("topic id ", e.TopicID))
-			if topic != "__cluster_metadata" && selects(topic, e.Partition) {
+			if topic != metalog.Topic && selects(topic, e.Partition) {
 				lines = append(lines, logLine{e, partitionKey{topic, e.Partition}, f.Name})
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/formats/wire"
@@ -306,7 +307,7 @@ func shared(a, b member) string {
 		}
 	}
 	if a.fd.Metadata != nil && b.fd.Metadata != nil {
-		return "both hold " + metadataDir
+		return "both hold " + metalog.Dir
 	}
 	return ""
 }

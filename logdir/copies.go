@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/lostfound"
@@ -194,7 +195,7 @@ func (d *discovery) assume(group []namedLog) {
 	// Copies of the metadata log are joined and not compared, so that name must not be given here.
 	name, isShown := lists.Find(readings, func(r DirName) bool {
 		isContradicted := slices.ContainsFunc(group, func(l namedLog) bool { return len(l.readings) > 0 && !slices.Contains(l.readings, r) })
-		return !isContradicted && r.Topic != metadataTopic
+		return !isContradicted && r.Topic != metalog.Topic
 	})
 	if !isShown {
 		name = namelessLog(strings.Join(lists.Head(topics, longestName), "+"))

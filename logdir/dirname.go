@@ -10,8 +10,6 @@ import (
 )
 
 const (
-	metadataTopic = "__cluster_metadata"
-	metadataDir   = "__cluster_metadata-0"
 	indexCacheDir = "remote-log-index-cache"
 
 	// maxDirName is where LocalLog.logDirNameWithSuffixCappedLength cuts the topic.

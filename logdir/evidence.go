@@ -1,6 +1,9 @@
 package logdir
 
-import "kafsck/internal/files/rofs"
+import (
+	"kafsck/internal/base/metalog"
+	"kafsck/internal/files/rofs"
+)
 
 // addEvidence adds the metadata log and the partitions of __remote_log_metadata to each Partial log directory. They
 // describe the leader epochs of the partitions that were named.
@@ -12,7 +15,7 @@ func (d *discovery) addEvidence() {
 		top := &folder{in: fd.in, name: fd.Root, shown: fd.Path}
 		for _, name := range fd.names() {
 			dn, err := ParseDirName(name)
-			describesOthers := dn.Topic == metadataTopic || isRemoteMetadata(name)
+			describesOthers := dn.Topic == metalog.Topic || isRemoteMetadata(name)
 			if err != nil || dn.State != Live || !describesOthers {
 				continue
 			}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
@@ -299,9 +300,9 @@ func (d *discovery) partitionEntry(ld *LogDir, child *folder) {
 		if ld.Bare && child.kind() == partitionFolder {
 			why = d.nameless(child, err)
 		}
-	case dn.Topic == metadataTopic && base != metadataDir:
+	case dn.Topic == metalog.Topic && base != metalog.Dir:
 		// LogManager.loadLogs ignores every directory of this topic.
-		why = "a broker ignores directories of this topic, except for " + metadataDir
+		why = "a broker ignores directories of this topic, except for " + metalog.Dir
 	}
 	if why != "" {
 		parent := &folder{in: child.in, name: ld.Root, shown: ld.Path}
@@ -324,7 +325,7 @@ func (d *discovery) addPartition(ld *LogDir, p *Partition) {
 }
 
 func (p *Partition) isMetadata() bool {
-	return p.Topic == metadataTopic && p.Partition == 0 && p.State == Live
+	return p.Topic == metalog.Topic && p.Partition == 0 && p.State == Live
 }
 
 // partition loads a partition directory. It opens only its two or three text files.
@@ -348,7 +349,7 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 	case e.isDir():
 		fn.why = "a directory; a broker ignores it"
 	case fn.why == "" && (fn.kind == KindMetadataSnapshot || fn.kind == KindQuorumState) && !p.isMetadata():
-		fn.why = "a broker uses this file only in " + metadataDir
+		fn.why = "a broker uses this file only in " + metalog.Dir
 	}
 	if why := e.unusable(); why != "" && !e.isDir() {
 		fn.why = why

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/logs/ownlog"
 	"kafsck/report"
 )
@@ -15,7 +16,7 @@ func (o *Options) recognise(t *target) Kind {
 		return kindNone
 	}
 	topic := ownlog.TopicOf(t.file)
-	if topic == ownlog.Metadata {
+	if topic == metalog.Topic {
 		return kindMetadata
 	}
 	return decoderOf(topic)

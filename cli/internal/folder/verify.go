@@ -10,6 +10,7 @@ import (
 	"kafsck/cli/internal/repairrun"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/incidentdir"
@@ -231,7 +232,7 @@ func (f *Folder) followsPlan(r *Round) bool {
 }
 
 func changesMetadata(p *repair.Plan) bool {
-	return p.ReplacesMetadata() || slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return strings.HasPrefix(a.Partition, "__cluster_metadata") })
+	return p.ReplacesMetadata() || slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return strings.HasPrefix(a.Partition, metalog.Topic) })
 }
 
 // RefusePlainRead returns an error if inputs are the folder of an incident that cannot be used as one. Its rounds would

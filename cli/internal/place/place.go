@@ -9,12 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
-
-const metadataDir = "__cluster_metadata-0"
 
 // Kind is what a path is to the log directory around it.
 type Kind uint8
@@ -47,7 +46,7 @@ type Place struct {
 }
 
 // IsOfMetadata reports whether the path is, or is in, the directory of the metadata log.
-func (p Place) IsOfMetadata() bool { return p.Name.Topic == "__cluster_metadata" }
+func (p Place) IsOfMetadata() bool { return p.Name.Topic == metalog.Topic }
 
 // Finder remembers the folders that it has examined. Without an Opener, it does not look into archives.
 type Finder struct {
@@ -117,7 +116,7 @@ func (f *Finder) isLogDir(dir string) bool {
 // hasOnlyCopiedFiles reports whether a folder has unrelated entries, and too few of Kafka's own for a broker to have run in it.
 func (f *Finder) hasOnlyCopiedFiles(dir string) bool {
 	const leastOwnFiles = 3
-	_, err := f.Opener.Stat(filepath.Join(dir, metadataDir))
+	_, err := f.Opener.Stat(filepath.Join(dir, metalog.Dir))
 	if err == nil || logdir.CountOwnFiles(folder{opener: f.Opener, dir: dir}) >= leastOwnFiles {
 		return false
 	}
@@ -130,7 +129,7 @@ func (f *Finder) hasOnlyCopiedFiles(dir string) bool {
 
 // isLogDirWithout reports whether more than one copied file makes a folder a log directory.
 func (f *Finder) isLogDirWithout(dir, name string) bool {
-	_, hasMetadata := f.partition(filepath.Join(dir, metadataDir))
+	_, hasMetadata := f.partition(filepath.Join(dir, metalog.Dir))
 	return hasMetadata || logdir.IsLogDir(folder{opener: f.Opener, dir: dir, without: name})
 }
 

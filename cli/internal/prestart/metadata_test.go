@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/testing/logtest"
 )
 
@@ -62,6 +63,6 @@ func (m *metadataLog) elect(topic string, leader int32, isr ...int32) {
 
 func (m *metadataLog) writeTo(t *testing.T, dir string) {
 	m.add(logtest.NoOp())
-	must(t, os.MkdirAll(filepath.Join(dir, metadataDir), 0o755))
-	must(t, os.WriteFile(filepath.Join(dir, metadataDir, logtest.LogName(0)), m.data, 0o644))
+	must(t, os.MkdirAll(filepath.Join(dir, metalog.Dir), 0o755))
+	must(t, os.WriteFile(filepath.Join(dir, metalog.Dir, logtest.LogName(0)), m.data, 0o644))
 }

@@ -12,13 +12,12 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/files/rofs"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
-
-const metadataDir = "__cluster_metadata-0"
 
 // node is what a look at the top of the log directories and at the metadata log shows.
 type node struct {
@@ -54,7 +53,7 @@ func (r *Result) inspect(ctx context.Context, paths []string) *node {
 		return n
 	}
 	// Without metadata every log is kept, so a failure needs no report.
-	m, err := await(ctx, func() (*kraft.Log, error) { return readMetadata(filepath.Join(d.path, metadataDir)) })
+	m, err := await(ctx, func() (*kraft.Log, error) { return readMetadata(filepath.Join(d.path, metalog.Dir)) })
 	if err != nil || len(m.Damaged)+len(m.Gaps) > 0 {
 		return n
 	}
@@ -91,7 +90,7 @@ func readLogDir(path string) (*logDir, error) {
 		switch {
 		case e.Name() == ".kafka_cleanshutdown":
 			d.clean = true
-		case e.Name() == metadataDir:
+		case e.Name() == metalog.Dir:
 			d.metadata = true
 		case err == nil && name.State == logdir.Live && !e.Type().IsRegular():
 			d.partitions = append(d.partitions, name)

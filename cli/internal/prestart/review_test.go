@@ -15,6 +15,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
@@ -244,7 +245,7 @@ func TestAGradeOutlivesTheMetadata(t *testing.T) {
 	if r := nightly(t, dir, at(futureMs)); len(r.Shrunk) != 1 {
 		t.Fatalf("got %+v, want the file shrunk", r)
 	}
-	for path := range filesIn(after, "*/"+metadataDir) {
+	for path := range filesIn(after, "*/"+metalog.Dir) {
 		must(t, os.RemoveAll(path))
 	}
 	if held, _ := lostRecords(t, after); held > 0 {

@@ -4,6 +4,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
@@ -37,7 +38,7 @@ func (all Decoders) For(topic string) Decoder {
 	if original, isCopy := all.Copied[topic]; isCopy {
 		topic = original
 	}
-	d := Decoder{topic: topic, metadata: topic == "__cluster_metadata", topicNames: all.TopicNames}
+	d := Decoder{topic: topic, metadata: topic == metalog.Topic, topicNames: all.TopicNames}
 	// Kafka's own records start with a version number, which only looks like a schema's framing.
 	if d.own, d.internal = internaltopic.TopicOf(topic); !d.IsOwn() {
 		d.schemas = all.Schemas

@@ -5,6 +5,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/repair"
 )
 
@@ -64,7 +65,7 @@ func NewPlan(p *repair.Plan, isApplied bool) *Plan {
 		} else {
 			x.pending[a.Partition] = true
 		}
-		if a.Kind == repair.Refetch && a.Partition == metadataDir { // the quorum cures these findings, so its conditions remain
+		if a.Kind == repair.Refetch && a.Partition == metalog.Dir { // the quorum cures these findings, so its conditions remain
 			for _, code := range a.Findings {
 				x.left[leftKey{code: finding.Code(code)}] = leftFinding{isOfAny: true}
 			}

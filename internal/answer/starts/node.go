@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 )
 
 // ofNodes returns the obstacles in the files that belong to no single log.
@@ -63,26 +64,24 @@ func (f Facts) isFetchedFromQuorum(found *finding.Finding) bool {
 	if !f.IsOneDisk || !isOfMetadata || voting.IsNeeded() || voting.LogDir == "" {
 		return false
 	}
-	losesLog := found.Severity == finding.Loss || slices.Contains(f.movedFor(found), metadataDir)
+	losesLog := found.Severity == finding.Loss || slices.Contains(f.movedFor(found), metalog.Dir)
 	return !losesLog || !voting.IsDynamicVoter()
 }
-
-const metadataDir = "__cluster_metadata-0"
 
 // movedFor returns what has to leave the log directory, so that the node starts in spite of a finding about its metadata.
 func (f Facts) movedFor(found *finding.Finding) (names []string) {
 	switch {
 	case found.Code == finding.QuorumState:
-		return []string{metadataDir + "/quorum-state"}
+		return []string{metalog.Dir + "/quorum-state"}
 	case found.Code == finding.VoterLostState || found.Severity < finding.Damage:
 		return nil
 	case found.Code == finding.MetadataSnapshotUnusable && len(f.Metadata.OneDisk.Voting.SpareSnapshots) > 0:
 		for _, name := range f.Metadata.OneDisk.Voting.SpareSnapshots {
-			names = append(names, metadataDir+"/"+name)
+			names = append(names, metalog.Dir+"/"+name)
 		}
 		return names
 	}
-	return []string{metadataDir}
+	return []string{metalog.Dir}
 }
 
 // MovedMetadata returns the files that have to leave the directory of the metadata log, relative to its log directory.
@@ -90,13 +89,13 @@ func (j *Judgement) MovedMetadata() (names []string) {
 	for _, o := range j.Obstacles.Of(decision.MetadataRefetch) {
 		names = lists.AppendNew(names, j.facts.movedFor(o.Finding)...)
 	}
-	if slices.Contains(names, metadataDir) {
-		return []string{metadataDir}
+	if slices.Contains(names, metalog.Dir) {
+		return []string{metalog.Dir}
 	}
 	return names
 }
 
 // losesOnlySnapshots reports whether the node keeps its vote and its log in spite of a finding about its metadata.
 func (f Facts) losesOnlySnapshots(found *finding.Finding) bool {
-	return check.Has(found.Code, check.MetadataSnapshot) && !slices.Contains(f.movedFor(found), metadataDir)
+	return check.Has(found.Code, check.MetadataSnapshot) && !slices.Contains(f.movedFor(found), metalog.Dir)
 }

@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/formats/restorecall"
 )
 
@@ -211,10 +212,10 @@ func (x *tester) othersInSync(t *Test) {
 func AreLedElsewhere(s *restorecall.Survey, logs []string) bool {
 	x := &tester{Survey: s, Judgement: &Judgement{facts: Facts{Case: new(verdict.Case)}}}
 	t := Test{Condition: decision.Condition{Kind: decision.VotersFollow}}
-	if slices.Contains(logs, metadataDir) {
+	if slices.Contains(logs, metalog.Dir) {
 		x.voters(&t)
 	}
-	t.Partitions = lists.Without(logs, func(name string) bool { return name == metadataDir })
+	t.Partitions = lists.Without(logs, func(name string) bool { return name == metalog.Dir })
 	x.anotherLeads(&t)
 	return t.Result == Holds
 }

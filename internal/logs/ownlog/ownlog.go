@@ -3,15 +3,13 @@ package ownlog
 
 import (
 	"kafsck/batch"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/logs/records"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
-
-// Metadata is the topic of the metadata log.
-const Metadata = "__cluster_metadata"
 
 // The sample is the first records within the first bytes of the file.
 const (
@@ -67,7 +65,7 @@ func topicOfRecord(r *batch.Record) string {
 	}
 	_, err := kraft.DecodeRecord(r.Value)
 	if err == nil && r.Key == nil {
-		return Metadata
+		return metalog.Topic
 	}
 	return ""
 }

@@ -7,14 +7,12 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
 
-const (
-	metadataDir  = "__cluster_metadata-0"
-	identityFile = "meta.properties"
-)
+const identityFile = "meta.properties"
 
 // partition is one that the broker should have, and that has no directory.
 type partition struct {
@@ -360,7 +358,7 @@ func (n *namer) nodeFiles(hasLogs bool) (logs []Log) {
 	isPartial := n.Dir != nil && n.Dir.Partial
 	if p := n.found.metadata; p != nil {
 		wasFormattedAgain := isFormatted && n.identity() != ""
-		add(Log{Name: metadataDir, Entries: []string{p.dir}}, !hasMetadata && !wasFormattedAgain && !isPartial)
+		add(Log{Name: metalog.Dir, Entries: []string{p.dir}}, !hasMetadata && !wasFormattedAgain && !isPartial)
 	}
 	isOfInterest := hasLogs || len(logs) > 0 || n.Dir != nil
 	lacksIdentity := !isFormatted && !isPartial

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -17,7 +18,7 @@ import (
 )
 
 // MetadataDir is the directory of the cluster metadata log.
-const MetadataDir = "__cluster_metadata-0"
+const MetadataDir = metalog.Dir
 
 // restoredCodes are the findings that a restore repairs.
 var restoredCodes = []finding.Code{finding.MetadataLogDamaged, finding.MetadataSnapshotMissing, finding.MetadataSnapshotUnusable, finding.MetadataSnapshotConflict, finding.VoterDirectoryMismatch}

@@ -10,6 +10,7 @@ import (
 	"kafsck/batch"
 	"kafsck/epoch"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -75,7 +76,7 @@ func (c *imageScan) buildLogs() {
 			l.Dir = l.Partition
 			used[l.Dir] = true
 			named[l.Dir] = 1
-		} else if l.Partition != "" && !strings.HasPrefix(l.Partition, metadataTopic+"-") {
+		} else if l.Partition != "" && !strings.HasPrefix(l.Partition, metalog.Topic+"-") {
 			l.Doubts = append(l.Doubts, "another log in this file has the same name; that log is either a diverged replica or a part that cannot be connected to this one")
 			if n := named[l.Partition]; n > 0 && n < maxPlaces {
 				l.Dir, l.Place = l.Partition, n
@@ -113,12 +114,10 @@ func b2i(b bool) int {
 	return 0
 }
 
-// metadataTopic is written under another name, since a broker must get the metadata from the quorum.
-const metadataTopic = "__cluster_metadata"
-
 func isPartitionDir(name string) bool {
 	d, err := logdir.ParseDirName(name)
-	return err == nil && d.State == logdir.Live && path.Base(name) == name && d.Topic != metadataTopic
+	// The metadata log is written under another name, since a broker must get the metadata from the quorum.
+	return err == nil && d.State == logdir.Live && path.Base(name) == name && d.Topic != metalog.Topic
 }
 
 func pieceOf(r *run) CarvedPiece {

@@ -10,6 +10,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 )
 
 // Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
@@ -231,7 +232,7 @@ func (a *Action) exceedsRefetch(e Edit) bool {
 	if e.Op == Write {
 		return e.File != CleanMarker || e.Text == nil || *e.Text != ""
 	}
-	isMetadataFile := a.Dir == "__cluster_metadata-0" && path.Dir(e.File) == a.Dir
+	isMetadataFile := a.Dir == metalog.Dir && path.Dir(e.File) == a.Dir
 	isAllowed := e.File == a.Dir || e.File == CleanerOffsets || isMetadataFile
 	return e.Op != Remove || !isAllowed
 }

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
@@ -28,7 +29,7 @@ func failedRead(inc *incident.Incident) error {
 	for _, d := range inc.Case.FailingDirs() {
 		for _, file := range d.Files {
 			// partition.metadata is essential: without the topic id, a directory cannot be matched to a partition.
-			inPartition[path.Join(d.Dir.Path, file)] = path.Dir(file) != "." && path.Dir(file) != "__cluster_metadata-0" && path.Base(file) != "partition.metadata"
+			inPartition[path.Join(d.Dir.Path, file)] = path.Dir(file) != "." && path.Dir(file) != metalog.Dir && path.Base(file) != "partition.metadata"
 		}
 	}
 	for _, e := range slices.Concat(inc.Case.Errors, inc.Errors) {

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -231,7 +232,7 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 				n, size = n+1, size+max(s.Log.Size, 0)
 			}
 		}
-		rows.Add("__cluster_metadata-0", "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Quantity(len(m.Snapshots), "snapshot"))
+		rows.Add(metalog.Dir, "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Quantity(len(m.Snapshots), "snapshot"))
 		for _, f := range m.Unknown {
 			t.note(&rows, tableIndent, unknownProse("", f))
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/formats/restorecall"
 )
 
@@ -266,7 +267,7 @@ func (s *survey) readQuorum(ctx context.Context, broker kmsg.Requestor, v versio
 		return
 	}
 	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metalog.Topic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	response, err := ask[*kmsg.DescribeQuorumResponse](ctx, broker, request)
 	if err != nil || response.ErrorCode != 0 {
 		return

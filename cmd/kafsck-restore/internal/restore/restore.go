@@ -27,6 +27,7 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/metalog"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
 )
@@ -111,7 +112,7 @@ const offsetsTopic = "__consumer_offsets"
 
 // internalTopics are written by Kafka itself. Brokers refuse writes to the first three, and old records in any of them
 // would revert state.
-var internalTopics = []string{offsetsTopic, "__transaction_state", "__share_group_state", "__remote_log_metadata", "__cluster_metadata"}
+var internalTopics = []string{offsetsTopic, "__transaction_state", "__share_group_state", "__remote_log_metadata", metalog.Topic}
 
 // IsInternal reports whether a topic is one of Kafka's own.
 func IsInternal(topic string) bool { return slices.Contains(internalTopics, topic) }
