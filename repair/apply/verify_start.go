@@ -10,6 +10,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/keptend"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -89,7 +90,7 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	}
 	for _, d := range started.Dirs {
 		for _, p := range d.Partitions {
-			if err := x.verifyPartition(of[d.LogDir], p, &told); err != nil {
+			if err := x.verifyPartition(ctx, of[d.LogDir], p, &told); err != nil {
 				return err
 			}
 			if err := x.verifyEffects(ctx, of[d.LogDir], p); err != nil {
@@ -147,7 +148,7 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 }
 
 // verifyPartition compares the predicted start of one directory with the promise.
-func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.DoneStart) error {
+func (x *run) verifyPartition(ctx context.Context, r *root, p *broker.StartedPartition, told *repair.DoneStart) error {
 	if !r.written {
 		return nil
 	}
@@ -186,8 +187,6 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	for _, e := range l.Epochs {
 		got.Epochs = append(got.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
 	}
-	// Log recovery reads the batches below the log start too, and keeps their last epoch even if no record is left.
-	keepsDeletedEpoch := l.LogStartOffset == l.LogEndOffset && len(got.Epochs) == 1 && len(promise.Epochs) == 0
 	switch {
 	case l.Outcome != broker.OK:
 		return x.fail(name, "a broker would fail to load it: %s", cmp.Or(l.Why, string(l.Outcome)))
@@ -196,11 +195,32 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	case x.waits(promise): // the promise does not apply yet, so only report the outcome
 	case l.LogStartOffset != promise.LogStartOffset || l.LogEndOffset != promise.LogEndOffset:
 		return x.fail(name, "a broker would load offsets %d to %d (exclusive), but the plan expects %d to %d", l.LogStartOffset, l.LogEndOffset, promise.LogStartOffset, promise.LogEndOffset)
-	case !slices.Equal(got.Epochs, promise.Epochs) && !keepsDeletedEpoch:
+	case !slices.Equal(got.Epochs, promise.Epochs) && !x.keepsDeletedEpoch(ctx, p, promise):
 		return x.fail(name, "a broker would load the epochs %v, but the plan expects %v", got.Epochs, promise.Epochs)
 	}
 	told.Partitions = append(told.Partitions, got)
 	return nil
+}
+
+// keepsDeletedEpoch reports whether a log without records loads with only the epoch of the last one that was deleted. Recovery
+// reads the batches below the log start too. Whether it runs depends on the next start, so the plan promises no epoch.
+func (x *run) keepsDeletedEpoch(ctx context.Context, p *broker.StartedPartition, promise *repair.Promise) bool {
+	l := p.Loaded
+	isEmpty := l.LogStartOffset == l.LogEndOffset && len(promise.Epochs) == 0
+	if !isEmpty || len(l.Epochs) != 1 || l.Epochs[0].StartOffset != l.LogStartOffset {
+		return false
+	}
+	last, _, err := keptend.SegmentsOf(p.Partition).Last(ctx)
+	if err != nil {
+		return false
+	}
+	if last != nil {
+		return l.Epochs[0].Epoch == last.Epoch
+	}
+	// Without a batch, only an entry that Kafka itself has written is credible.
+	return !slices.ContainsFunc(x.l.todo, func(a *repair.Action) bool {
+		return a.Kind == repair.RewriteEpochs && slices.Contains(promise.Actions, a.ID)
+	})
 }
 
 // staysWithoutTopicID reports whether a repaired copy had no partition.metadata, and gets none. The repair is right
