@@ -11,7 +11,7 @@ import (
 	"kafsck/replica"
 )
 
-// This file has the rule of --committed, for dump, grep and export.
+// This file has the rules of --committed and of transactionState, for dump, grep and export.
 
 // Stable is the offsets of a log that a read_committed consumer can reach.
 type Stable struct {
@@ -45,9 +45,19 @@ func FirstServed(p *incident.Partition, c *incident.Copy) int64 {
 	return max(c.Log.LogStartOffset, extent.HiddenBelow())
 }
 
-// IsCommitted reports whether a read_committed consumer gets a stable data record in this state.
-func IsCommitted(state visibility.TransactionState) bool {
-	return state == visibility.None || state == visibility.Committed
+// IsCommitted reports whether a read_committed consumer gets a stable data record in this state. isUndecided is set if that is not
+// known. Such a record is left out, and reported.
+func IsCommitted(state visibility.TransactionState) (isCommitted, isUndecided bool) {
+	return state == visibility.None || state == visibility.Committed, state == visibility.Unknown
+}
+
+// StateInLooseLog returns the state of a transaction in files that were given without their log. If they lack its marker,
+// another file may have it.
+func StateInLooseLog(state visibility.TransactionState) visibility.TransactionState {
+	if state == visibility.Open {
+		return visibility.Unknown
+	}
+	return state
 }
 
 // maxNamedLogs is the number of logs that get a line of each kind.

@@ -69,7 +69,7 @@ func (m *Marker) isCommitted(ctx context.Context, r *records.Record, file *LogFi
 	if r.Legacy == nil && r.Frame.Batch.Attributes.Control() {
 		return false
 	}
-	state := m.FactsOf(ctx, r, file).Transaction
+	isCommitted, isUndecided := IsCommitted(m.FactsOf(ctx, r, file).Transaction)
 	name := file.At.File
 	if !file.isOfMetadata() {
 		x := m.holderOf(ctx, file)
@@ -82,11 +82,11 @@ func (m *Marker) isCommitted(ctx context.Context, r *records.Record, file *LogFi
 		}
 		name = x.name
 	}
-	if state == visibility.Unknown {
+	if isUndecided {
 		m.inputs.LeftOut.AddUnknown(name, r.Offset)
 		m.inputs.Fail(exit.Incomplete)
 	}
-	return IsCommitted(state)
+	return isCommitted
 }
 
 // Close closes the files that the last lookups have opened.
@@ -117,8 +117,8 @@ func (m *Marker) FactsOf(ctx context.Context, r *records.Record, files ...*LogFi
 	if err != nil && ctx.Err() == nil {
 		m.inputs.Failed(best.name, err)
 	}
-	if best.isLoose && facts.Transaction == visibility.Open { // Its marker may be in a file that was not given.
-		facts.Transaction = visibility.Unknown
+	if best.isLoose {
+		facts.Transaction = StateInLooseLog(facts.Transaction)
 	}
 	return facts
 }

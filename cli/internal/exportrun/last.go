@@ -14,7 +14,8 @@ import (
 )
 
 // This file finds the records of --last in one log. Like dump and grep, it reads ever longer parts backwards from the end,
-// and keeps what it has selected, so that no part is read twice.
+// and keeps what it has selected, so that no part is read twice. It cannot use search.FindLast, which goes by the positions in
+// one file, because a source may be a bundle, or have corrected offsets.
 
 // entry is a record, a part that was skipped, or a range of missing offsets. It keeps their order until they are written.
 type entry struct {

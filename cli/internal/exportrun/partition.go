@@ -64,12 +64,13 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if o.NamesSegmentsOf(c.Log.Partition) && !o.Committed {
 		out.From = min(start, firstOffset(c))
 	}
-	if x.around = x.findAround(ctx, c); x.around != nil {
-		defer func() {
-			x.around.Close()
-			x.around = nil
-		}()
-	}
+	x.around = x.findAround(ctx, c)
+	x.isLoose = c.Log.Partition.NamedFiles
+	defer func() {
+		x.around.Close()
+		x.around = nil
+		x.isLoose = false
+	}()
 	offsets := &o.Offsets
 	if !offsets.Given && !o.BelowStart {
 		out.BelowStart = p.EarlierOf(c, out.From).From < out.From

@@ -35,6 +35,7 @@ type Exporter struct {
 	schemas *dump.Schemas
 	// around has the outcomes of the current log if that is named segments of a partition directory, and is nil otherwise.
 	around  *dump.Around
+	isLoose bool // the current log is only named or piped segments
 	leftOut dump.LeftOut
 	against string // the real path of the --against directory
 	lacking int    // partitions that are left out, in full or in part, because a bundle lacks detail
