@@ -41,8 +41,9 @@ func (m prepared) Run() int {
 // are:
 //
 //	fixture NAME ...  puts the recording testdata/fixtures/NAME.tar.zst, or a part NAME/SUB of it, at that path, read-only
-//	exits N PROG ...  runs a program that must end with exit code N
+//	exits N PROG ...  runs a program that must end with exit code N, and gives the commands that it prints to the parser
 //	inputs DIR ...    takes directories of the script itself as inputs
+//	parses            gives the parser the commands that the last program printed, if exits has not run it
 //	json TYPE F=V ... asserts fields of the JSON lines that the last program printed; see assertJSON
 //
 // Assert facts with json. Each verb has one golden text, which shows its layout. Match other text only where the
@@ -61,6 +62,7 @@ func TestScripts(t *testing.T) {
 		inputs[dir] = tree
 	}
 	path := cli.SearchPath(t)
+	parser := newParser(t)
 	params := testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *update,
@@ -81,7 +83,8 @@ func TestScripts(t *testing.T) {
 					take(ts, dir)
 				}
 			},
-			"json": assertJSON,
+			"json":   assertJSON,
+			"parses": func(ts *testscript.TestScript, _ bool, _ []string) { wantCommandsAccepted(ts, parser) },
 			"inputs": func(ts *testscript.TestScript, neg bool, args []string) {
 				for _, name := range args {
 					take(ts, ts.MkAbs(name))
@@ -102,6 +105,7 @@ func TestScripts(t *testing.T) {
 					ts.Fatalf("exit code %d, want %d", got, want)
 				}
 				ts.Check(cli.ValidateOutput(ts.ReadFile("stdout")))
+				wantCommandsAccepted(ts, parser)
 			},
 		},
 		Setup: func(env *testscript.Env) error {

@@ -100,7 +100,7 @@ func (o *operator) kafsck(args ...string) (historytest.Output, error) {
 			return historytest.Output{}, err
 		}
 	}
-	out, err := o.w.run(historytest.Command{Dir: o.desk, Args: args})
+	out, err := o.w.runAndParse(historytest.Command{Dir: o.desk, Args: args})
 	if err != nil {
 		return out, err
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"kafsck/internal/testing/historytest"
 )
 
 // This file lets kafsck ask the simulated cluster.
@@ -49,12 +51,20 @@ func (w *worker) installStandIn() error {
 			return err
 		}
 	}
-	out, err := w.kafsck("--version")
+	out, err := w.run(historytest.Command{Dir: w.dir, Args: []string{"--version"}})
 	w.version = strings.TrimSpace(strings.TrimPrefix(out.Stdout, "kafsck "))
 	if err == nil && w.version == "" {
 		return errors.New("kafsck --version prints nothing")
 	}
 	return err
+}
+
+// runBesideStandIn runs a command that may have --bootstrap-server.
+func (w *worker) runBesideStandIn(c historytest.Command) (historytest.Output, error) {
+	if err := w.installStandIn(); err != nil {
+		return historytest.Output{}, err
+	}
+	return w.run(c)
 }
 
 func (c *cluster) survey(result any) error { return c.w.askKafka(request{Verb: "survey"}, result) }

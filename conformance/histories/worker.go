@@ -20,6 +20,9 @@ type worker struct {
 	bin, version string
 	// run runs a command of the program under test.
 	run func(historytest.Command) (historytest.Output, error)
+	// parser gets the commands that the program prints. refusals are its complaints since the last check.
+	parser   historytest.Parser
+	refusals []string
 	// cluster is that of the newest history.
 	cluster *cluster
 }
@@ -35,6 +38,7 @@ func newWorker(program string) (*worker, error) {
 	}
 	w := &worker{dir: dir, program: program}
 	w.run = w.runProgram
+	w.parser.Run = w.runBesideStandIn
 	w.bin, err = os.MkdirTemp("", "kafsck-histories-bin") // The memory may be mounted without the right to execute.
 	if err == nil {
 		w.kafka, err = startKafka()
@@ -78,10 +82,30 @@ func (w *worker) play(script []string) (*historytest.History, error) {
 }
 
 func (w *worker) kafsck(args ...string) (historytest.Output, error) {
-	return w.run(historytest.Command{Dir: w.dir, Args: args})
+	return w.runAndParse(historytest.Command{Dir: w.dir, Args: args})
+}
+
+// runAndParse runs a command, and gives the parser all commands that it prints, also those that no operator takes.
+func (w *worker) runAndParse(c historytest.Command) (historytest.Output, error) {
+	out, err := w.run(c)
+	if err != nil {
+		return out, err
+	}
+	refusals, err := w.parser.Refusals(c.Dir, out)
+	w.refusals = append(w.refusals, refusals...)
+	return out, err
 }
 
 func (w *worker) check(h *historytest.History, shape historytest.Shape) (historytest.Result, error) {
+	result, err := w.checkShape(h, shape)
+	for _, refusal := range w.refusals {
+		result.Violate("usage", "%s", refusal)
+	}
+	w.refusals = nil
+	return result, err
+}
+
+func (w *worker) checkShape(h *historytest.History, shape historytest.Shape) (historytest.Result, error) {
 	switch shape {
 	case regenerated:
 		return w.checkRegenerated(h)
