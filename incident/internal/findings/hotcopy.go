@@ -23,6 +23,9 @@ func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool 
 		return c.End != model.EndFinal
 	case check.Has(f.Code, check.Tail):
 		return c.End != model.EndFinal && c.Hot() && active
+	case f.Code == finding.ProducerSnapshotCorrupt: // at a roll, the broker creates that file, and then fills it
+		mayBeWriting := active && (c.Hot() || c.Log.Partition.LogDir.InUse())
+		return mayBeWriting && f.Count == 1 && isEmptyFile(c.Log, f.At.File)
 	}
 	if !c.Hot() {
 		mayBeReplaced := check.Has(f.Code, check.DerivedFile) && !active
@@ -44,6 +47,15 @@ func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool 
 	case check.Has(f.Code, check.FirstFile):
 		// The directory was being created or removed.
 		return c.Log.Empty() || p.Metadata.Removed || p.Metadata.Last() != nil && !slices.Contains(p.Metadata.Last().Replicas, c.Broker.ID)
+	}
+	return false
+}
+
+func isEmptyFile(l *replica.Log, path string) bool {
+	for f := range l.Partition.AllFiles() {
+		if f.Path == path {
+			return f.Size == 0
+		}
 	}
 	return false
 }
