@@ -87,9 +87,7 @@ func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *Paths) {
 	if f := Commands(p).Folder; f != nil {
 		l.Stated = f.Stated
 	}
-	if word, _ := runbook.Warning(list); word == "" {
-		l.KeepStopped = []brokerID{}
-	}
+	l.KeepStopped = brokerIDsOf(runbook.KeptStopped(list, c))
 	l.Done = verdict.AboveFailOn(c).IsDone()
 	j.comparisons(&c.Asked)
 	j.closing(c.Closing)

@@ -5,6 +5,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
 )
@@ -110,4 +112,20 @@ func TrialPlan(s State) (plan *repair.Plan) {
 	}
 	newRunbook(s).judgement()
 	return plan
+}
+
+// KeptStopped returns the nodes that must not be started yet: those that have to stay stopped, and those whose start follows
+// other steps. c names the nodes that have no id.
+func KeptStopped(list steps.List, c *verdict.Case) []incident.BrokerRef {
+	var nodes []incident.BrokerRef
+	for _, d := range list.Decisions() {
+		waits := d.Answer == decision.StayStopped
+		switch {
+		case d.Node == nil && waits:
+			nodes = verdict.Union(nodes, lists.Without(c.Restart.Stopped, func(b incident.BrokerRef) bool { return b.Known })...)
+		case d.Node != nil && (waits || slices.Contains(list.Brokers(steps.KeepStopped), *d.Node)):
+			nodes = verdict.Union(nodes, verdict.BrokerRefs(*d.Node)...)
+		}
+	}
+	return nodes
 }
