@@ -93,7 +93,7 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 			j.VerdictBefore(s.scope.Answer.Steps, s.scope.Answer.Case, s.paths)
 		}
 		if s.shardWriter != nil && ctx.Err() == nil {
-			s.shardWriter.End(changes, s.late)
+			s.shardWriter.End(changes, s.late, s.state())
 		} else if x.hasStepLines && ctx.Err() == nil {
 			j.Steps(s.scope.Answer.Steps)
 		}

@@ -221,6 +221,7 @@ func exportCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		}
 	}
 	s.scope.HotCopies = s.inc.HotCopies
+	s.allowTrial(ctx)
 	// The steps of the applied plans are done by the time of that check, and must not be listed again.
 	flags := r.Without(statement.Saved, statement.Applied).Flags("")
 	confirmWith := slices.Concat(flags, s.paths.Inputs)

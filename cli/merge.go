@@ -72,12 +72,14 @@ func runMerge(ctx context.Context, a *console.App, r *request.Request, o *mergeO
 	}
 	m.Paths.Again = original.On(m.Args...).CommandsOnDisk(m.Unpacked, m.Scope.Bundles != "")
 	m.Paths.Unused = console.UnusedPaths(m.Paths.OutDir)
+	m.Paths.NowMs = presentMs(m.Incident.Case)
+	m.Paths.Accepts = original.Accepts
 	if o.fullGiven {
 		m.Paths.Full = r.Full
 	}
 	a.Fail(m.Status)
 	s := &session{app: a, req: r, c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
-	s.inputs = verdict.Inputs{Coverage: m.Question.Coverage}
+	s.inputs = m.Inputs
 	s.nodeNotes = lists.Filter(m.Findings, func(f finding.Finding) bool { return f.Severity == finding.Note })
 	s.openVerdict(verdict.Question{})
 	if !a.JSON { // text states this in its scope line

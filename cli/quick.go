@@ -87,6 +87,7 @@ func (s *session) quickVerdict(ctx context.Context) (string, error) {
 	paths := *s.paths
 	paths.Full, paths.Again = false, withQuick(s.req.Verbs, s.paths.Again)
 	paths.TakeSteps = nil
+	paths.TryPlan = nil
 	quick := &session{app: app, req: s.req, in: s.in, c: s.c, paths: &paths, progress: new(console.Progress), read: s.read}
 	if err := quick.readCluster(ctx, opt); err != nil {
 		return "", err

@@ -133,6 +133,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 		s.opt.Known.BeganMs = folder.MomentOf(s.inc).TimeMs
 	}
 	s.scope.HotCopies = s.inc.HotCopies
+	s.allowTrial(ctx)
 	s.openVerdict(verdict.Question{FailOn: o.failOn})
 	newDocument := func(inc *incident.Incident) *report.Document {
 		t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: s.scope.Verdict.OneBroker}

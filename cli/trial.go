@@ -12,20 +12,20 @@ import (
 )
 
 // allowTrial lets the steps plan the repair of some logs before they ask for it. The plan is made once, and never written.
-// Bundles and shards lack the files for that.
+// Bundles lack the files for that, and a merge has the plans of its shards.
 func (s *session) allowTrial(ctx context.Context) {
-	if s.merged != nil || s.scope.Bundles != "" || s.shard.Count > 0 {
+	if s.merged != nil || s.scope.Bundles != "" || s.scope.Preliminary {
 		return
 	}
 	var plan *repair.Plan
-	var wasTried bool
+	var tried []string
 	s.paths.TryPlan = func(partitions []string) *repair.Plan {
-		if wasTried {
+		partitions = slices.Sorted(slices.Values(partitions))
+		if slices.Equal(partitions, tried) {
 			return plan
 		}
-		wasTried = true
+		tried = partitions
 		refs := s.inc.Refs()
-		slices.Sort(partitions)
 		// If this fails, the steps ask for the repair, which then reports the cause.
 		plan, _ = repair.Build(ctx, s.inc.With(func(o *incident.Options) { o.GivenDisksOnly = true }), repair.BuildOptions{
 			Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(),

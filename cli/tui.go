@@ -123,7 +123,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
 	err := tui.Run(ctx, tui.Options{
-		Open:    func(ctx context.Context) (*tui.Source, error) { return b.open(ctx, a) },
+		Open:    func(opening context.Context) (*tui.Source, error) { return b.open(ctx, opening, a) },
 		Files:   b.loneFiles(a),
 		Command: b.req.Command,
 		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.req.Paths, write) },
@@ -164,8 +164,9 @@ func silenced(a *console.App) *console.App {
 	return &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true, Opener: a.Opener, Verb: a.Verb, Compares: a.Compares}
 }
 
-// open finds the inputs and reads their metadata; nothing is judged yet.
-func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
+// open finds the inputs and reads their metadata; nothing is judged yet. browsing lasts as long as the browser, and ctx only
+// for this call.
+func (b browse) open(browsing, ctx context.Context, a *console.App) (*tui.Source, error) {
 	c, err := b.discover()
 	if err != nil {
 		return nil, err
@@ -182,6 +183,7 @@ func (b browse) open(ctx context.Context, a *console.App) (*tui.Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.allowTrial(browsing)
 	schemas := b.schemas.orFound(ctx, quiet, c)
 	around := &surroundings{app: quiet, cases: map[string]*logdir.Case{}}
 	closeAll := func() {

@@ -98,7 +98,7 @@ func TestBrowserKeepsKnownLossesWhenItLoadsAgain(t *testing.T) {
 	paths := []string{"in/stage-b"}
 	b := browse{req: plainRequest("tui", paths...), discover: func() (*logdir.Case, error) { return logdir.Discover(paths, logdir.Options{}) }}
 	for load := range 2 {
-		source := sure(b.open(t.Context(), &console.App{}))
+		source := sure(b.open(t.Context(), t.Context(), &console.App{}))
 		for p := range source.Incident.Partitions(t.Context()) {
 			if len(p.Losses) > 0 {
 				t.Errorf("load %d: %s has the losses %v, want them known from the closed incident", load+1, p.Name, p.Losses)

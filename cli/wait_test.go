@@ -28,7 +28,7 @@ func TestMissingDiskComesFirst(t *testing.T) {
 	}{
 		{"busy", "incident", []string{"1", "3", "9"}, all, "[1 3]", "broker 5"},
 		{"recovery-power-loss", "power", []string{"1", "2"}, all, "[1 2 3]", "broker 3"},
-		{"recovery-unclean-election", "offline", []string{"2", "3"}, all[:3], "[]", "broker 1"},
+		{"recovery-unclean-election", "offline", []string{"2", "3"}, all[:3], "[1]", "broker 1"},
 	} {
 		t.Run(c.fixture, func(t *testing.T) {
 			if c.fixture == "busy" {

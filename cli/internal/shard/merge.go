@@ -10,8 +10,11 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/nodes"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/logs/unnamed"
 	"kafsck/logdir"
+	"kafsck/repair"
 )
 
 // Merged is a run restored from its shards.
@@ -19,7 +22,10 @@ type Merged struct {
 	Run
 	// Incident has the clusters, notes and errors of the run, but no files.
 	Incident *incident.Incident
+	Inputs   verdict.Inputs
 
+	disks     disks
+	trials    []*trial
 	streams   []*stream
 	typed     map[string]string
 	known     *incident.KnownList
@@ -65,7 +71,20 @@ func Merge(outputs []*Output) (*Merged, []logdir.PathError) {
 	}
 	m.Incident.Errors, m.Scope.Errors = restoreErrors(errs), len(errs)
 	m.Status |= verdict.StatusOf(false, len(errs) > 0)
+	m.restoreFacts()
 	return m, nil
+}
+
+// restoreFacts gives the verdict and the steps what one run finds in the files.
+func (m *Merged) restoreFacts() {
+	seen, unread := m.disks.restore(m.Incident.Case)
+	m.Inputs = verdict.Inputs{Coverage: m.coverage(), Disks: seen}
+	p := &m.Paths
+	p.Progress = runbook.Progress{Running: m.Running, Dead: m.Dead, NoOutage: m.NoOutage}
+	p.Unfinished = m.Unfinished
+	p.LostFound.Find = func(map[string][]string, bool) []unnamed.Folder { return unread }
+	p.TryPlan = func(partitions []string) *repair.Plan { return joinTrials(m.trials, partitions) }
+	verdict.SetLastStart(&m.Scope.Metadata.OneDisk, m.LastStart)
 }
 
 // validate decodes the entire state of a shard once, so that the shard is either used in full or
@@ -87,7 +106,6 @@ func validate(d *decoder, partitions int) (first prologue, last epilogue, err er
 func (m *Merged) begin(first *prologue, verb string) {
 	m.Run = first.Run
 	m.Question.Verb = verb
-	m.completeCoverage()
 	if m.Paths.Nodes == nil {
 		m.Paths.Nodes = nodes.OfOlderShard(first.HotCopies, m.Paths.Locked)
 	}
@@ -100,19 +118,24 @@ func (m *Merged) begin(first *prologue, verb string) {
 	m.Incident = inc
 }
 
-// completeCoverage fills in what earlier releases have stored only in the scope, or only for the verdict.
-func (m *Merged) completeCoverage() {
-	v := &m.Question.Coverage
+// coverage fills in what earlier releases have stored only in the scope, or only for the verdict.
+func (m *Merged) coverage() verdict.Coverage {
+	v := m.Question.Coverage
 	s := &m.Scope
 	v.History = s.History
 	v.Omitted = s.Omitted
 	v.Quick = s.Quick
 	v.HasOneBroker = v.HasOneBroker || s.Brokers-s.Controllers-s.ExtraCopies <= 1
+	return v
 }
 
 func (m *Merged) end(last *epilogue) {
 	m.Incident.AddLaterEvidence(last.Evidence)
 	m.lateErrs = appendNew(m.lateErrs, last.Errors)
+	m.disks.add(last.Disks)
+	if last.Trial != nil {
+		m.trials = append(m.trials, last.Trial)
+	}
 	for _, n := range last.Notes {
 		if !slices.ContainsFunc(m.lateNotes, func(old logdir.Note) bool { return old.Text == n.Text }) {
 			m.lateNotes = append(m.lateNotes, n)

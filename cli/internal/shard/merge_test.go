@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -16,7 +18,7 @@ import (
 func emptyShard(version string, spec Spec) string {
 	var out bytes.Buffer
 	w := NewWriter(&out, version, spec, Run{Question: Question{Verb: "loss"}}, incident.Open(&logdir.Case{}, incident.Options{}))
-	w.End(nil, nil)
+	w.End(nil, nil, runbook.State{Case: new(verdict.Case)})
 	w.JSON.Summary(&report.Scope{}, 0, true)
 	return out.String()
 }

@@ -13,6 +13,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
@@ -44,6 +45,12 @@ type Run struct {
 	Status   verdict.Status
 	Findings []finding.Finding
 	Metrics  metrics.Inputs
+
+	// These stand for fields of Paths and Scope that are not stored. Shards of earlier releases lack them.
+	Running, Dead []int32
+	NoOutage      bool
+	Unfinished    []runbook.Unfinished
+	LastStart     incident.KeptEnds
 }
 
 // prologue is the first item of a shard's state.
@@ -60,6 +67,9 @@ type epilogue struct {
 	Evidence incident.LaterEvidence
 	Notes    []logdir.Note
 	Errors   []pathError
+	Disks    disks
+	// Trial is nil unless a plan was tried.
+	Trial *trial
 }
 
 // cluster holds what identifies a cluster's brokers and its Kafka release.

@@ -8,6 +8,8 @@ import (
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/unnamed"
 	"kafsck/repair"
 )
 
@@ -87,6 +89,8 @@ func Decide(s State, q Question) *Answer {
 
 func stepsFor(s State, q Question) steps.List {
 	switch {
+	case len(s.Case.Disks.LostFound) > 0:
+		return forUnnamedLogs(s)
 	case q.Groups != nil:
 		return Secured(slices.Concat(ForGroups(s, q.Groups.IsBlocked), q.Groups.WaysBack), s.CommandConfig)
 	case q.Prediction != nil:
@@ -97,6 +101,14 @@ func stepsFor(s State, q Question) steps.List {
 		return append(list, ToElections(&s.Commands, q.ElectionFlags...))
 	}
 	return list
+}
+
+// forUnnamedLogs returns the steps of a merge whose shards have seen logs in lost+found.
+func forUnnamedLogs(s State) steps.List {
+	r := newRunbook(s)
+	r.toStart = r.Nodes.Stopped()
+	r.list = steps.List{Repeat(words.Few(s.Case.Disks.LostFound, examples)+" has logs of Kafka, which only one run on all partitions can put back. Run this without --shard.", r.Again(""))}
+	return r.withDecisions(slices.Concat(r.keepStopped(true), r.list))
 }
 
 // TrialPlan makes the plan that Decide would ask Commands.TryPlan for, for a caller that must not read logs at that time.
@@ -129,3 +141,6 @@ func KeptStopped(list steps.List, c *verdict.Case) []incident.BrokerRef {
 	}
 	return nodes
 }
+
+// LostFolders returns the lost+found folders that the steps for a state look into.
+func LostFolders(s State) []unnamed.Folder { return newRunbook(s).lostFound() }

@@ -11,7 +11,7 @@ import (
 // A run has one Case: Open, then Add for each partition, then Finish. No other package sets its fields.
 
 // Inputs is what a run knows of its inputs before it has read a log. Shard files store it, so a new fact of that kind needs
-// only a field here to reach the decision on a start, the steps and every output.
+// only a field in Coverage to reach the decision on a start, the steps and every output.
 type Inputs struct {
 	Coverage Coverage
 	Disks    Disks

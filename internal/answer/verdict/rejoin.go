@@ -65,6 +65,11 @@ func (x *OneDisk) LastStart() incident.KeptEnds {
 	return x.lastStart()
 }
 
+// SetLastStart gives x the result of LastStart that a shard has stored.
+func SetLastStart(x *OneDisk, ends incident.KeptEnds) {
+	x.lastStart = func() incident.KeptEnds { return ends }
+}
+
 func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	brokers := lists.Without(cl.Brokers, cl.IsDedicatedController)
 	if len(brokers) != 1 || !brokers[0].IDKnown {

@@ -8,11 +8,13 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/record"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/ownlog"
 	"kafsck/logdir"
+	"kafsck/repair"
 	"kafsck/tui/internal/ui"
 )
 
@@ -23,6 +25,7 @@ type results struct {
 	analysed     int
 	overall      verdict.Case      // still open
 	nodeFindings []finding.Finding // those that belong to no partition
+	trial        *repair.Plan      // nil unless a full pass has tried a repair
 	Findings     []*FindingRef     // in the order of analysis
 	worst        *finding.Finding  // the first finding of the worst severity below a loss, as the verdict's example
 	keptBytes    int               // memory used by the findings that are kept in full
@@ -47,6 +50,7 @@ type analysisDone struct {
 	errors   []logdir.PathError // failed reads that belong to no partition
 	findings []finding.Finding  // findings that only show across all partitions
 	verdict  verdict.Case
+	trial    *repair.Plan
 }
 
 // pass says how the partitions are read.
@@ -97,7 +101,12 @@ func analyseAll(src *Source, kind pass) ui.Task {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		return analysisDone{inc.Errors, inc.LaterFindings(), *v}
+		done := analysisDone{errors: inc.Errors, findings: inc.LaterFindings(), verdict: *v}
+		if kind != quickPass { // the plan reads logs, which must not hold up the screen
+			finished := verdict.Finish(v, verdict.Ending{Findings: slices.Concat(src.Findings, done.findings)})
+			done.trial = runbook.TrialPlan(runbook.StateOf(src.Incident, finished, src.Commands))
+		}
+		return done
 	})
 }
 
@@ -152,6 +161,7 @@ func (w *Session) endPass(done analysisDone) ui.Task {
 		w.Round++
 	}
 	w.Complete, w.overall = true, done.verdict
+	w.trial = done.trial
 	w.nodeFindings = slices.Concat(w.Source.Findings, done.findings)
 	for i := range done.findings {
 		w.addFinding(&w.results, -1, 0, &done.findings[i])

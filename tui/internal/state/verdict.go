@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
+	"kafsck/repair"
 	"kafsck/tui/internal/ui"
 )
 
@@ -90,6 +91,7 @@ func (w *Session) answer() *runbook.Answer {
 	if w.decided == nil {
 		commands := w.Source.Commands
 		commands.Again = w.Command
+		commands.TryPlan = func([]string) *repair.Plan { return w.trial }
 		w.decided = runbook.Decide(runbook.StateOf(w.Source.Incident, w.finish(w.Source), commands), runbook.Question{})
 	}
 	return w.decided
