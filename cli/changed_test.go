@@ -19,7 +19,7 @@ import (
 )
 
 // TestChangedWhileRead: .log files that grow, shrink or go between the listing and the end of the
-// reading are a note of check, triage, loss and dump, in text and JSON, and no error.
+// reading are a note of check, the verdict, loss and dump, in text and JSON, and no error.
 func TestChangedWhileRead(t *testing.T) {
 	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	logs, err := filepath.Glob(filepath.Join(dir, "broker-*", "*-0", "00000000000000000000.log"))
@@ -35,7 +35,7 @@ func TestChangedWhileRead(t *testing.T) {
 			return checkCase(t.Context(), a, &request.Request{Verb: "check", Paths: []string{dir}}, c, &checkOptions{level: "batches"}, incident.Options{})
 		},
 		"triage": func(a *console.App, c *logdir.Case) error {
-			return triageCase(t.Context(), a, &request.Request{Paths: []string{dir}}, c, &triageOptions{}, incident.Options{})
+			return verdictCase(t.Context(), a, &request.Request{Paths: []string{dir}}, c, &verdictOptions{}, incident.Options{})
 		},
 		"dump": func(a *console.App, c *logdir.Case) error {
 			d := dump.New(a, &dump.Options{Values: "auto"})

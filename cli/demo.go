@@ -94,8 +94,8 @@ Then, with broker 1 still down, the three disks were copied. These are kafsck's 
 `
 
 const (
-	demoSaysTriage = "The verdict: acknowledged records are missing from the leader's log. Broker 1's disk still holds them."
-	demoSaysDiff   = "Why: from offset 100 on, the two logs were written under different leaders and hold different records."
+	demoSaysVerdict = "The verdict: acknowledged records are missing from the leader's log. Broker 1's disk still holds them."
+	demoSaysDiff    = "Why: from offset 100 on, the two logs were written under different leaders and hold different records."
 )
 
 // demoStep is a command of the demo.
@@ -158,9 +158,9 @@ func demoCase() (*logdir.Case, error) {
 // demoSteps are the commands of the demo. They run the same code as the verbs do on directories on disk.
 func demoSteps(r *request.Request) []demoStep {
 	return []demoStep{
-		{demoSaysTriage, visible.Command("kafsck", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
-			o := &triageOptions{failOn: finding.Warning}
-			return triageCase(ctx, sub, r.For("", demoName), c, o, incident.Options{})
+		{demoSaysVerdict, visible.Command("kafsck", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
+			o := &verdictOptions{failOn: finding.Warning}
+			return verdictCase(ctx, sub, r.For("", demoName), c, o, incident.Options{})
 		}},
 		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
 			return diffCase(ctx, sub, r.For("diff", demoName), c, &diffOptions{}, incident.Options{})

@@ -54,7 +54,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, &checkOptions{level: levelFlag(report.LevelBatches), failOn: finding.Warning}, incident.Options{})
 		},
 		"triage": func(a *console.App, c *logdir.Case) error {
-			return triageCase(context.Background(), a, &request.Request{Paths: []string{"x"}}, c, &triageOptions{failOn: finding.Warning}, incident.Options{})
+			return verdictCase(context.Background(), a, &request.Request{Paths: []string{"x"}}, c, &verdictOptions{failOn: finding.Warning}, incident.Options{})
 		},
 		"ls": func(a *console.App, c *logdir.Case) error {
 			return lsCase(context.Background(), a, &request.Request{Verb: "ls", Paths: []string{"x"}}, c)

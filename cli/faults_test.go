@@ -34,8 +34,8 @@ func TestFailedReads(t *testing.T) {
 	}
 	commands := map[string]func(a *console.App, c *logdir.Case) error{
 		"triage": func(a *console.App, c *logdir.Case) error {
-			o := &triageOptions{failOn: finding.Warning}
-			return triageCase(context.Background(), a, &request.Request{Paths: []string{"x"}}, c, o, incident.Options{})
+			o := &verdictOptions{failOn: finding.Warning}
+			return verdictCase(context.Background(), a, &request.Request{Paths: []string{"x"}}, c, o, incident.Options{})
 		},
 		"diff": func(a *console.App, c *logdir.Case) error {
 			return diffCase(context.Background(), a, &request.Request{Verb: "diff", Paths: []string{"x"}}, c, &diffOptions{}, incident.Options{})

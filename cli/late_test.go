@@ -24,7 +24,7 @@ func TestLateFailureReachesEveryOutput(t *testing.T) {
 		var out bytes.Buffer
 		a := &console.App{Stdout: &out, Stderr: &out, JSON: form == "json", Quiet: form == "quiet"}
 		s := sessionOn(t, a, "", dir)
-		x := triageOutput(s, shard.Question{FailOn: finding.Warning})
+		x := verdictOutput(s, shard.Question{FailOn: finding.Warning})
 		count := len(s.inc.Refs())
 		x.bits = func(*incident.Partition) verdict.Status {
 			if count--; count == 0 {

@@ -94,7 +94,7 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 		return err
 	}
 	if onlyZooKeeper(c) { // the verdict says whether its servers start
-		return triageCase(ctx, a, r, c, &triageOptions{failOn: finding.Warning}, opt)
+		return verdictCase(ctx, a, r, c, &verdictOptions{failOn: finding.Warning}, opt)
 	}
 	opt.Hanging = true
 	opt.Files = true // the decision on a start needs the same findings as in the verdict

@@ -19,7 +19,7 @@ func sessionOn(t *testing.T, a *console.App, verb, dir string) *session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := sure(openCase(t.Context(), a, r, c, &r.Input, withTriageChecks(c, opt)))
+	s := sure(openCase(t.Context(), a, r, c, &r.Input, withVerdictChecks(c, opt)))
 	t.Cleanup(s.close)
 	return s
 }

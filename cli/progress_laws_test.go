@@ -70,7 +70,7 @@ func statementsOn(c *logdir.Case, flags string) (list []runbook.Progress) {
 
 // judgedWith returns the state of some inputs and their repair plan, which is nil if the planner refuses.
 func judgedWith(t *testing.T, c *logdir.Case, stated runbook.Progress) (runbook.State, *repair.Plan) {
-	inc := incident.Open(c, withTriageChecks(c, incident.Options{Stopped: stated.Stopped, Down: stated.Down, Running: stated.Running, Dead: stated.Dead, NoOutage: stated.NoOutage}))
+	inc := incident.Open(c, withVerdictChecks(c, incident.Options{Stopped: stated.Stopped, Down: stated.Down, Running: stated.Running, Dead: stated.Dead, NoOutage: stated.NoOutage}))
 	v := verdict.Begin(inc, inc.Findings(), finding.Warning)
 	for p := range inc.Partitions(t.Context()) {
 		p.Facts = verdict.FactsOf(p)

@@ -77,7 +77,7 @@ func (s *session) showPreliminary(ctx context.Context) {
 func (s *session) quickVerdict(ctx context.Context) (string, error) {
 	bar := s.app.NewBar("quick read", 0)
 	defer bar.Finish()
-	opt := withTriageChecks(s.c, s.opt)
+	opt := withVerdictChecks(s.c, s.opt)
 	opt.Quick = true
 	opt.Tell, opt.DivergencesOnly, opt.KeepAtRisk, opt.Leadership, opt.Starts = false, false, false, nil, nil
 	opt.Progress, opt.ExtraProgress = nil, nil
@@ -93,7 +93,7 @@ func (s *session) quickVerdict(ctx context.Context) (string, error) {
 		return "", err
 	}
 	quick.scope.MetadataLogs, quick.scope.Preliminary = s.scope.MetadataLogs, true
-	err := quick.writeOutput(ctx, triageOutput(quick, shard.Question{FailOn: finding.Warning}))
+	err := quick.writeOutput(ctx, verdictOutput(quick, shard.Question{FailOn: finding.Warning}))
 	return out.String(), err
 }
 

@@ -68,7 +68,7 @@ neither --via nor --bootstrap-server.` + exitHelp(
 	f.StringVar(&o.operation, remote.ServeFlag, "", "answer a request of kafsck recover on standard input")
 	f.Lookup(remote.ServeFlag).Hidden = true
 	verdictFlags := pflag.NewFlagSet(verdictVerb, pflag.ContinueOnError)
-	new(triageOptions).addFlags(verdictFlags)
+	new(verdictOptions).addFlags(verdictFlags)
 	for _, row := range statement.Table {
 		if flag := verdictFlags.Lookup(string(row.Flag)); flag != nil && row.Lifetime != statement.ThisCommand {
 			f.AddFlag(flag)

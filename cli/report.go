@@ -123,7 +123,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	if err != nil {
 		return nil, err
 	}
-	s, err := openCase(ctx, a, r, c, &r.Input, withTriageChecks(c, opt))
+	s, err := openCase(ctx, a, r, c, &r.Input, withVerdictChecks(c, opt))
 	if err != nil {
 		return nil, err
 	}

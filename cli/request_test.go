@@ -31,7 +31,7 @@ func TestVerdictOnAFolderWithoutACommandLine(t *testing.T) {
 		if err := r.Open(a); err != nil {
 			t.Fatalf("cannot open the folder: %v", err)
 		}
-		if err := runVerdict(t.Context(), a, r, &triageOptions{failOn: finding.Warning}); err != nil || a.Bits&exit.Findings == 0 {
+		if err := runVerdict(t.Context(), a, r, &verdictOptions{failOn: finding.Warning}); err != nil || a.Bits&exit.Findings == 0 {
 			t.Fatalf("got the error %v and exit code %d, want none and a loss:\n%s", err, a.Bits, &out)
 		}
 		return strings.Join(strings.Fields(out.String()), " ")

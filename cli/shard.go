@@ -14,7 +14,7 @@ import (
 
 // shardedOutputs are the outputs of the verbs that can be split. A run and a merge share them.
 var shardedOutputs = map[string]func(*session, shard.Question) verbOutput{
-	"triage": triageOutput, "check": checkOutput, "diff": diffOutput, "loss": lossOutput,
+	"triage": verdictOutput, "check": checkOutput, "diff": diffOutput, "loss": lossOutput,
 }
 
 // answer runs a verb that takes --shard.

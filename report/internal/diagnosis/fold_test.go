@@ -23,17 +23,17 @@ func printAll(t *testing.T, scope *page.Scope, partitions []*incident.Partition)
 	paths := &page.Paths{Again: func(verb string, extra ...string) string {
 		return strings.Join(slices.Concat([]string{"kafsck", verb}, extra, []string{"copies"}), " ")
 	}}
-	triage, losses := &Triage{Paths: paths, Scope: scope}, &Losses{Paths: paths, Scope: scope}
+	verdicts, losses := &Triage{Paths: paths, Scope: scope}, &Losses{Paths: paths, Scope: scope}
 	diffs, checks := &Diff{Paths: paths, Scope: scope}, &Check{Paths: paths, Scope: scope}
 	for _, p := range partitions {
 		scope.Add(p, nil)
-		triage.Add(p)
+		verdicts.Add(p)
 		losses.Add(p)
 		diffs.Add(p)
 		checks.Add(p)
 	}
 	var a, b, c, d strings.Builder
-	if err := errors.Join(triage.Print(&a, int(page.SoFar(scope).Status())), losses.Print(&b), diffs.Print(&c), checks.Print(&d)); err != nil {
+	if err := errors.Join(verdicts.Print(&a, int(page.SoFar(scope).Status())), losses.Print(&b), diffs.Print(&c), checks.Print(&d)); err != nil {
 		t.Fatal(err)
 	}
 	return []string{a.String(), b.String(), c.String(), d.String()}

@@ -17,13 +17,13 @@ type Losses struct {
 	Width int  // of the chart of epochs, in columns
 	ASCII bool // draw the chart without line-drawing characters
 
-	triage Triage
-	chart  soleChart
+	printer Triage
+	chart   soleChart
 }
 
 func (t *Losses) verdict() *Triage {
-	t.triage.Paths, t.triage.Scope, t.triage.lossOnly = t.Paths, t.Scope, true
-	return &t.triage
+	t.printer.Paths, t.printer.Scope, t.printer.lossOnly = t.Paths, t.Scope, true
+	return &t.printer
 }
 
 // Unserved adds the findings about records that are on a disk but out of service.
@@ -34,9 +34,9 @@ func (t *Losses) Notes(notes []logdir.Note) { t.verdict().Notes(page.EvidenceNot
 
 // Add adds one partition. Only the text to print is kept.
 func (t *Losses) Add(x *incident.Partition) {
-	before := len(t.triage.items)
+	before := len(t.printer.items)
 	t.verdict().Add(x)
-	t.chart.add(x, len(t.triage.items) > before, t.Width, t.ASCII)
+	t.chart.add(x, len(t.printer.items) > before, t.Width, t.ASCII)
 }
 
 // Print writes the losses.

@@ -25,8 +25,8 @@ import (
 	"kafsck/report"
 )
 
-// triageOptions are the flags of kafsck PATH...
-type triageOptions struct {
+// verdictOptions are the flags of kafsck PATH...
+type verdictOptions struct {
 	failOn finding.Severity
 	all    bool
 	script bool
@@ -63,7 +63,7 @@ The JSON output calls this command "triage".` + pathHelp + verdictExitHelp,
 // giveVerdict adds the flags and the work that "kafsck PATH" and "kafsck verdict PATH" share. checkPaths runs once the
 // folder is open, because --keep may name it in place of a PATH.
 func giveVerdict(a *console.App, cmd *cobra.Command, checkPaths cobra.PositionalArgs) {
-	o := &triageOptions{}
+	o := &verdictOptions{}
 	o.addFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r, err := openRequest(a, cmd, args)
@@ -80,7 +80,7 @@ func giveVerdict(a *console.App, cmd *cobra.Command, checkPaths cobra.Positional
 	}
 }
 
-func (o *triageOptions) addFlags(f *pflag.FlagSet) {
+func (o *verdictOptions) addFlags(f *pflag.FlagSet) {
 	addInputFlags(f)
 	addManifestFlag(f)
 	addJudgeFlags(f)
@@ -101,7 +101,7 @@ func (o *triageOptions) addFlags(f *pflag.FlagSet) {
 }
 
 // runVerdict is kafsck PATH.
-func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *triageOptions) error {
+func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *verdictOptions) error {
 	if r.Bootstrap != "" {
 		if err := refuseServerLogsAlone(ctx, a, r, "--bootstrap-server"); err != nil {
 			return err
@@ -119,7 +119,7 @@ func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *tria
 		return answerOnEmptyDisk(a, r)
 	}
 	opt.All, opt.Release = o.all, r.Kafka
-	return triageCase(ctx, a, r, c, o, opt)
+	return verdictCase(ctx, a, r, c, o, opt)
 }
 
 // answerOnEmptyDisk ends with the error of inputs without data, and with the way back for a broker that has lost its disk.
@@ -137,9 +137,9 @@ func answerOnEmptyDisk(a *console.App, r *request.Request) error {
 	return &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("no Kafka data in %s: %s", strings.Join(r.Paths, ", "), why), Steps: list}
 }
 
-// triageCase runs the verb on discovered inputs.
-func triageCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *triageOptions, opt incident.Options) error {
-	s, err := openCase(ctx, a, r, c, &r.Input, withTriageChecks(c, opt))
+// verdictCase runs the verb on discovered inputs.
+func verdictCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *verdictOptions, opt incident.Options) error {
+	s, err := openCase(ctx, a, r, c, &r.Input, withVerdictChecks(c, opt))
 	if err != nil {
 		return err
 	}
@@ -162,15 +162,15 @@ func triageCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	return err
 }
 
-// withTriageChecks turns on everything that the verdict is based on.
-func withTriageChecks(c *logdir.Case, opt incident.Options) incident.Options {
+// withVerdictChecks turns on everything that the verdict is based on.
+func withVerdictChecks(c *logdir.Case, opt incident.Options) incident.Options {
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
 	opt.CountsPartial = true
 	opt.RetentionAtMs = presentMs(c)
 	return opt
 }
 
-func triageOutput(s *session, q shard.Question) verbOutput {
+func verdictOutput(s *session, q shard.Question) verbOutput {
 	s.openVerdict(verdict.Question{FailOn: q.FailOn, InRecovery: s.scope.Closing != nil})
 	var later []finding.Finding
 	return verbOutput{

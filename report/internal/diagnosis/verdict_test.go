@@ -44,7 +44,7 @@ func TestSheetFitsItsRoom(t *testing.T) {
 	}
 }
 
-func TestTriageNamesWhatWasNotRead(t *testing.T) {
+func TestVerdictNamesWhatWasNotRead(t *testing.T) {
 	tr := &Triage{Paths: &page.Paths{Again: func(string, ...string) string { return "kafsck loss copies" }}, Scope: &page.Scope{}}
 	tr.Errors([]logdir.PathError{{Path: "broker-1/t\x1b-0", Err: fmt.Errorf("read: input/output error")}})
 	var b strings.Builder
