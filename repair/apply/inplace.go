@@ -53,7 +53,7 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 	}
 	began := false
 	if list, err = x.prepare(ctx, written); err == nil {
-		began, err = forward.follow(x.sys, list, func() error { return cmp.Or(x.stillListed(), x.mayRefetch(), ctx.Err()) })
+		began, err = forward.follow(x.sys, list, func() error { return cmp.Or(x.stillListed(), x.mayRefetch(list), ctx.Err()) })
 	}
 	switch {
 	case err == nil:
@@ -164,7 +164,7 @@ func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, err
 			return nil
 		}
 		if allIn(list, stateReady) {
-			if err := x.mayRefetch(); err != nil {
+			if err := x.mayRefetch(list); err != nil {
 				return err
 			}
 		}

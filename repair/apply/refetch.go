@@ -30,7 +30,7 @@ func (l *layout) refetches(r *root, partition string) bool {
 	return slices.ContainsFunc(l.todoFor[at{r, partition}], isRefetch)
 }
 
-// onlyRefetches reports whether every log either stays as it is or leaves its directory, so that there is no result to verify.
+// onlyRefetches reports whether every log either stays as it is or leaves its directory, so that verifyElections is all there is to verify.
 func (l *layout) onlyRefetches() bool {
 	return !slices.ContainsFunc(l.todo, func(a *repair.Action) bool { return !isRefetch(a) })
 }
@@ -44,7 +44,7 @@ func (x *run) refuseUnasked() error {
 }
 
 // mayRefetch asks the cluster, directly before the first change.
-func (x *run) mayRefetch() error {
+func (x *run) mayRefetch(list []*journal) error {
 	var partitions []string
 	for a := range lists.Pointers(x.done.Plan.Actions) {
 		if isRefetch(a) && a.Carried() {
@@ -52,7 +52,7 @@ func (x *run) mayRefetch() error {
 		}
 	}
 	if len(partitions) == 0 {
-		return nil
+		return x.verifyElections(list, nil)
 	}
 	if x.opt.MayRefetch == nil {
 		return refused("this repair moves a log aside, which needs an answer of the cluster. Give --bootstrap-server, or revert it with kafsck repair undo; nothing was moved")
@@ -60,7 +60,7 @@ func (x *run) mayRefetch() error {
 	if err := x.opt.MayRefetch(partitions); err != nil {
 		return refused("%v; nothing was moved or repaired", err)
 	}
-	return nil
+	return x.verifyElections(list, partitions)
 }
 
 // asideOf returns the folder on another disk for the logs that leave a root, or "".

@@ -19,6 +19,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair"
@@ -53,6 +54,9 @@ type Options struct {
 	// MayRefetch is called directly before a run with a refetch changes anything, and its error stops that run. Without
 	// it, such a plan is refused.
 	MayRefetch func(partitions []string) error
+	// Cluster, unless nil, returns what the running cluster shows now. The moves and the clean shutdown marker of a repair
+	// in place are verified against that, after MayRefetch.
+	Cluster func() (*restorecall.Survey, error)
 	// Aside is the absolute path of a folder on another disk that takes the logs of a refetch, or "".
 	Aside string
 	// KeepOut are further paths below which nothing may be made.

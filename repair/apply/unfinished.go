@@ -68,6 +68,11 @@ func (u Unfinished) Finish(ctx context.Context) (*Done, error) { return u.Finish
 
 // FinishAsking is Finish with Options.MayRefetch, which a refetch needs unless its move has begun.
 func (u Unfinished) FinishAsking(ctx context.Context, mayRefetch func(partitions []string) error) (*Done, error) {
+	return u.FinishWith(ctx, Options{MayRefetch: mayRefetch})
+}
+
+// FinishWith is Finish with the options MayRefetch and Cluster. It ignores the others.
+func (u Unfinished) FinishWith(ctx context.Context, opt Options) (*Done, error) {
 	backups := backupsAround(filepath.Clean(u.LogDir.HostPath))
 	at := slices.IndexFunc(backups, func(b backup) bool { return b.plan() == u.Plan })
 	if at < 0 {
@@ -81,7 +86,7 @@ func (u Unfinished) FinishAsking(ctx context.Context, mayRefetch func(partitions
 	if err != nil {
 		return nil, err
 	}
-	x := &run{sys: disk{}, inPlace: true, opt: Options{MayRefetch: mayRefetch}}
+	x := &run{sys: disk{}, inPlace: true, opt: Options{MayRefetch: opt.MayRefetch, Cluster: opt.Cluster}}
 	if err := json.Unmarshal(record, &x.done); err != nil || x.done.Plan == nil {
 		return nil, refused("%s is damaged. Revert the repair with kafsck repair undo %s; nothing was changed", first.dir.file(reportName), first.dir)
 	}

@@ -232,6 +232,9 @@ func (a *Action) exceedsRefetch(e Edit) bool {
 	if e.Op == Write {
 		return e.File != CleanMarker || e.Text == nil || *e.Text != ""
 	}
+	if e.Op == Line {
+		return e.File != CleanerOffsets || e.Line == nil || e.Line.Offset != nil
+	}
 	isMetadataFile := a.Dir == metalog.Dir && path.Dir(e.File) == a.Dir
 	isAllowed := e.File == a.Dir || e.File == CleanerOffsets || isMetadataFile
 	return e.Op != Remove || !isAllowed
