@@ -9,12 +9,15 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/request"
 	"kafsck/cli/internal/restorer"
 	"kafsck/cli/internal/statement"
 	"kafsck/incident"
+	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
 )
@@ -38,13 +41,9 @@ func (s *session) askCluster(ctx context.Context) error {
 	}
 	cl := s.inc.Clusters[0]
 	b := lists.Without(cl.Brokers, cl.IsDedicatedController)[0]
-	var err error
-	switch {
-	case !b.IDKnown:
-		err = errors.New("no meta.properties gives the id of this broker")
-	case !b.HasPartitions():
-		err = errNoTopic
-	default:
+	cl.Address = s.req.Bootstrap
+	err := errors.New("no meta.properties gives the id of this broker")
+	if b.IDKnown {
 		s.question = questionAbout(cl, b)
 		cl.Survey, err = s.survey(ctx)
 	}
@@ -63,8 +62,6 @@ func (s *session) askCluster(ctx context.Context) error {
 	return nil
 }
 
-var errNoTopic = errors.New("a disk without partitions cannot show whether this user may see all of the broker's topics")
-
 // goOffline says why a run has no answer of the cluster, and returns that text.
 func goOffline(a *console.App, cause error) string {
 	text := "this answer is from the files alone, without the cluster: " + cause.Error()
@@ -74,7 +71,46 @@ func goOffline(a *console.App, cause error) string {
 }
 
 func (s *session) survey(ctx context.Context) (*restorecall.Survey, error) {
-	return restorer.Cluster{Bootstrap: s.req.Bootstrap, CommandConfig: s.req.CommandConfig, Version: version()}.Survey(ctx, s.question)
+	return clusterOf(s.req).Survey(ctx, s.question)
+}
+
+func clusterOf(r *request.Request) restorer.Cluster {
+	return restorer.Cluster{Bootstrap: r.Bootstrap, CommandConfig: r.CommandConfig, Version: version()}
+}
+
+// describeEmptyDisk asks the cluster about the broker of some empty directories, if there is an address.
+func describeEmptyDisk(ctx context.Context, a *console.App, r *request.Request) (disk starts.EmptyDisk, err error) {
+	if r.Bootstrap == "" {
+		return disk, nil
+	}
+	disk.Survey, err = clusterOf(r).Survey(ctx, &restorecall.Question{Broker: restorecall.AnyStopped, AwaitsSession: true})
+	if _, isUsage := errors.AsType[*exit.UsageError](err); isUsage {
+		return disk, err
+	}
+	if ctx.Err() != nil {
+		return disk, exit.ErrInterrupted
+	}
+	if err != nil {
+		goOffline(a, err)
+	}
+	disk.Free = map[string]int64{}
+	disk.Device = map[string]uint64{}
+	for _, path := range r.Paths {
+		if space := rofs.SpaceOf(path); space != nil {
+			disk.Free[path] = space.Free
+			disk.Device[path] = space.Device
+		}
+	}
+	return disk, nil
+}
+
+// isLeftToLeader reports whether an error only names directories that the start fetches from a running leader, as after a move.
+func (s *session) isLeftToLeader(e logdir.PathError) bool {
+	missing, isMissing := errors.AsType[*incident.NoDirectoryError](e.Err)
+	if !isMissing || s.question == nil || s.isUnanswered {
+		return false
+	}
+	return len(lists.Without(missing.Partitions, s.inc.Clusters[0].Survey.IsLedElsewhere)) == 0
 }
 
 // refuseBesideBootstrap refuses the inputs and flags that answer the same questions as the cluster.
@@ -118,14 +154,4 @@ func firstBase(p *logdir.Partition) int64 {
 		}
 	}
 	return 0
-}
-
-// clusterFlags returns the flags with which a command on other PATHs reaches the cluster.
-func (s *session) clusterFlags() []string {
-	if s.req.Bootstrap == "" {
-		return nil
-	}
-	return s.req.Stated.Where(func(x statement.Statement) bool {
-		return x.Flag == statement.Bootstrap || x.Flag == statement.CommandConfig
-	}).Words()
 }

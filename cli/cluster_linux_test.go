@@ -40,7 +40,8 @@ func newAskedBroker(t *testing.T) *askedBroker {
 			log.Epochs = append(log.Epochs, restorecall.Epoch{Epoch: e.Epoch, Start: e.StartOffset})
 		}
 		log.Epochs = append(log.Epochs, restorecall.Epoch{Epoch: 9, Start: r.LogEndOffset})
-		b.Partitions[r.Partition] = &restorecall.Partition{TopicID: r.TopicID, Leader: 1, LeaderEpoch: 9, Replicas: []int32{1, 2, 3}, ISR: []int32{1, 3}, Log: log}
+		b.Partitions[r.Partition] = &restorecall.Partition{TopicID: r.TopicID, Leader: 1, LeaderEpoch: 9, Replicas: []int32{1, 2, 3}, ISR: []int32{1, 3}, Log: log,
+			Settings: &restorecall.Settings{AllowsUnclean: new(false)}}
 	}
 	script := fmt.Sprintf(`#!/bin/sh
 cd %q
@@ -102,7 +103,14 @@ func TestVerdictTestsTheConditionsOfTheStart(t *testing.T) {
 		{"all hold", func(*askedBroker) {}, 0, []string{"^OK", "but no batches", "kafsck prestart", start, "!" + byEye}},
 		{"the tail of a failover", func(b *askedBroker) { b.forkAt(864) }, 0, []string{"^OK", "truncates orders-1 .offsets 864–865", start}},
 		{"a hidden topic", func(b *askedBroker) { delete(b.Partitions, "orders-1") }, 2, []string{"may not see it", byEye, start}},
-		{"a partition without a leader", func(b *askedBroker) { b.Leaderless = []string{"other-0"} }, 0, []string{"^DO NOT START", "No broker leads other-0", "!" + start}},
+		{"another broker's partition without a leader", func(b *askedBroker) { b.Leaderless = []string{"other-0"} }, 0, []string{"^OK", "No leader answers for other-0", start}},
+		{"a leader that cannot be reached", func(b *askedBroker) {
+			b.Silent = []int32{1}
+			b.Addresses = map[int32]string{1: "inner:9092"}
+			for _, p := range b.Partitions {
+				p.Log = nil
+			}
+		}, 2, []string{"cannot reach broker 1, the leader of .* at inner:9092", "!" + start}},
 		{"a session that has not ended", func(b *askedBroker) {
 			b.Brokers = []int32{1, 2, 3}
 			b.Silent = []int32{2}

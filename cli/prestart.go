@@ -134,12 +134,18 @@ func describeShortLogs(logs []prestart.ShortLog) string {
 
 // describeShortfall names the limit that a run has hit, and the command that lifts it.
 func describeShortfall(s *prestart.Shortfall, o prestart.Options, args []string) string {
+	cause, command := liftLimit(s, o, args)
+	return cause + words.Prefixed(". Before the start, run: ", command)
+}
+
+// liftLimit returns those two parts. The command is "" if no limit is the cause.
+func liftLimit(s *prestart.Shortfall, o prestart.Options, args []string) (cause, command string) {
 	out := o.Out
 	flags := []string{"--max-size", fmt.Sprint(s.MaxBytes()>>30+1, "GiB")}
-	cause := "the size limit was reached, and at least " + words.Bytes(s.Bytes) + " are needed"
+	cause = "the size limit was reached, and at least " + words.Bytes(s.Bytes) + " are needed"
 	switch s.Cause {
 	case prestart.Failure:
-		return "some ends are missing (" + s.Error + "). Remove that cause and run this again, or give kafsck the other replicas before the start"
+		return "some ends are missing (" + s.Error + "). Remove that cause and run this again, or give kafsck the other replicas before the start", ""
 	case prestart.Timeout:
 		cause = "the time limit was reached"
 		flags = append(flags, "--timeout", max(10*o.Timeout, time.Minute).String())
@@ -150,7 +156,7 @@ func describeShortfall(s *prestart.Shortfall, o prestart.Options, args []string)
 	if out != "" {
 		flags = append(flags, "--out", out)
 	}
-	return cause + ". Before the start, run: " + runbook.OnPaths(args...)(prestartVerb, flags...)
+	return cause, runbook.OnPaths(args...)(prestartVerb, flags...)
 }
 
 // printPrestart ignores a failed write, which must not fail the start.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"kafsck/cli/internal/console"
@@ -21,7 +22,9 @@ import (
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/formats/restorecall"
 	"kafsck/repair"
+	"kafsck/repair/apply"
 )
 
 // This file has the work that kafsck repair PATH takes over from the operator if the running cluster has answered.
@@ -102,6 +105,9 @@ func (x *pathRepair) keepEnds(ctx context.Context, guide *runbook.InPlace) {
 	// That run may have removed or shrunk the earlier files.
 	plan.Inputs = slices.DeleteFunc(plan.Inputs, func(in repair.PlanInput) bool { return bundle.IsPrestartFile(in.File) && in.SHA256 == repair.NotHashed })
 	guide.Online.Kept = starts.Kept{WasTried: true, IsComplete: r.IsComplete(), From: r.From}
+	if r.IsIncomplete {
+		_, guide.Online.Kept.Command = liftLimit(&r.Shortfall, o, dirs)
+	}
 	x.kept = r
 	a.ComplainAll(r.Errors)
 	if !a.JSON {
@@ -121,32 +127,45 @@ func keptLines(r *prestart.Result, o prestart.Options, dirs []string) []string {
 		said = append(said, words.If(r.IsComplete(), "no end, because the start can truncate none", "no end"))
 	}
 	if r.IsIncomplete {
-		said = append(said, describeShortfall(&r.Shortfall, o, dirs))
+		cause, _ := liftLimit(&r.Shortfall, o, dirs)
+		said = append(said, cause)
 	}
 	return steps.Wrap(words.If(r.IsComplete(), "KEPT  ", "KEPT IN PART  "), strings.Join(said, "; "))
 }
 
-// askAgain returns the check that directly precedes the move of some logs.
-func askAgain(ctx context.Context, s *session, guide *runbook.InPlace) func(partitions []string) error {
-	return func(partitions []string) error {
+// askAgain adds the checks that directly precede a move. They share one new answer.
+func askAgain(ctx context.Context, s *session, guide *runbook.InPlace, opt *apply.Options) {
+	if guide.Case.Asked.Survey == nil {
+		return
+	}
+	opt.Cluster = sync.OnceValues(func() (*restorecall.Survey, error) {
 		newer, err := s.survey(ctx)
 		if err != nil {
-			return fmt.Errorf("the cluster could not be asked again: %v", err)
+			return nil, fmt.Errorf("the cluster could not be asked again: %v", err)
+		}
+		return newer, nil
+	})
+	opt.MayRefetch = func(partitions []string) error {
+		newer, err := opt.Cluster()
+		if err != nil {
+			return err
 		}
 		return guide.WhyNotMove(newer, partitions)
 	}
 }
 
-// askBeforeFinishing returns that check for an interrupted run, whose directory cannot be judged. It is nil without an answer.
-func askBeforeFinishing(s *session) func(partitions []string) error {
+// askBeforeFinishing returns those checks for an interrupted run, whose directory cannot be judged.
+func askBeforeFinishing(s *session) (opt apply.Options) {
 	survey := s.scope.Metadata.OneDisk.Survey
 	if survey == nil {
-		return nil
+		return opt
 	}
-	return func(partitions []string) error {
+	opt.Cluster = func() (*restorecall.Survey, error) { return survey, nil }
+	opt.MayRefetch = func(partitions []string) error {
 		if !starts.AreLedElsewhere(survey, partitions) {
 			return fmt.Errorf("the cluster does not show another leader of %s, with this broker outside the ISR", words.Few(partitions, 3))
 		}
 		return nil
 	}
+	return opt
 }

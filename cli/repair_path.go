@@ -81,6 +81,8 @@ func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
 		return err
 	case !runbook.RepairsInPlace:
 		return &exit.Failure{Bits: exit.Refused, Err: errors.New("a repair in place cannot lock a log directory on Windows; nothing was changed. Run this command in WSL")}
+	case !x.target.NodeFiles && !slices.ContainsFunc(args, input.HasFiles):
+		return answerOnEmptyDisk(ctx, x.app, r)
 	case x.target.LockedByLink != "":
 		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s: a running broker has locked this directory; nothing was changed. Run this again once it is down", x.target.LockedByLink)}
 	case x.target.Partitions != nil:
@@ -110,6 +112,13 @@ func (x *pathRepair) command(flags ...string) []string {
 // typedFlags leaves out a --quick that the PATHs imply.
 func (x *pathRepair) typedFlags() []string {
 	return x.req.Stated.Where(func(s statement.Statement) bool { return s.Flag != statement.Quick || !x.target.NodeFiles }).Words()
+}
+
+// statedForAllLogs returns the statements that hold for the broker's other logs too.
+func (x *pathRepair) statedForAllLogs() statement.List {
+	return x.req.Stated.Where(func(s statement.Statement) bool {
+		return !slices.Contains([]statement.Flag{statement.Topic, statement.Partition, statement.Quick, statement.Manifest}, s.Flag)
+	})
 }
 
 // repeatWithLogDirs names the log directories in place of a foreign folder such as lost+found, which is gone once it has
@@ -186,10 +195,11 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		t.ShowsCheckpoints = true
 	}
 	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, IsStatedDown: x.req.Stated.Last(statement.Down) != ""}
-	quickly := append([]string{"--" + quickFlag}, s.clusterFlags()...)
+	guide.NamesEpochFiles = x.target.EpochFiles
+	quickly := append([]string{"--" + quickFlag}, x.statedForAllLogs().Words()...)
 	if alone || x.req.IsFiltered() {
 		guide.Rest = runbook.OnPaths(x.target.LogDirs...)("repair", quickly...)
-		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("")
+		guide.Unfiltered = runbook.OnPaths(x.target.LogDirs...)("", x.req.Verbs.Carried(x.statedForAllLogs(), "", nil).Words()...)
 	}
 	guide.OtherDisks = s.inc.OtherDisks()
 	guide.WithOtherDisks = runbook.OnPaths(append(slices.Clone(x.target.LogDirs), "LOGDIR...")...)("repair", quickly...)
@@ -221,7 +231,8 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 	if err := plan.Confirm(x.confirmable(plan)...); err != nil && len(plan.Actions) > 0 {
 		return exit.Usagef("--confirm: %v", err)
 	}
-	needless := guide.Needless()
+	needless, fetched := guide.Needless()
+	t.Fetched = fetched
 	if len(needless) > 0 {
 		a.Fail(exit.Findings)
 		if err := plan.Select(nil, needless); err != nil {
@@ -264,14 +275,11 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		if err := refuseUnwritable(plan, runbook.OnPaths(plan.Paths...)("repair plan", slices.Concat(x.typedFlags(), []string{"--out", "plan.json"})...), "plan.json"); err != nil {
 			return err
 		}
-		guide.Done, err = applyPlan(ctx, a, plan, apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes"),
-			Aside: x.aside, MayRefetch: askAgain(ctx, work.s, guide)})
+		opt := apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes"), Aside: x.aside}
+		askAgain(ctx, work.s, guide, &opt)
+		guide.Done, err = applyPlan(ctx, a, plan, opt)
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
-			again := x.command("--yes")
-			if len(x.confirm) > 0 {
-				again = append(again, "--confirm", strings.Join(x.confirm, ","))
-			}
-			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(plan, failureOf(failed), again)}
+			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(plan, failureOf(failed), x.command())}
 		}
 		if err != nil {
 			return err
@@ -284,16 +292,13 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		}
 		offered = slices.DeleteFunc(offered, (*repair.Action).Carried)
 	}
-	if len(offered)+withheld+plan.Findings()+len(t.ShortLogs()) > 0 {
+	if len(offered)+withheld+plan.Findings() > 0 {
 		a.Fail(exit.Findings)
 	}
-	if guide.Done == nil && len(x.confirm) > 0 {
-		guide.Repeat = func(flags ...string) string {
-			return x.repeat(append(flags, "--confirm", strings.Join(x.confirm, ","))...)
-		}
-	}
 	list := guide.Steps(offered)
-	if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) {
+	if guide.Metadata.OneDisk.IsEmpty {
+		a.Fail(exit.Incomplete)
+	} else if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) {
 		a.Fail(exit.Findings)
 	}
 	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
@@ -319,7 +324,7 @@ func (x *pathRepair) finish(ctx context.Context, work *planning) error {
 	if !agreed {
 		return x.print(ctx, work, nil, nil, "Nothing was changed.", runbook.AfterInterruption(report.Commands(s.paths)))
 	}
-	done, err := u.FinishAsking(ctx, askBeforeFinishing(s))
+	done, err := u.FinishWith(ctx, askBeforeFinishing(s))
 	if err != nil {
 		return applyFailure(ctx, err)
 	}

@@ -227,6 +227,9 @@ func (o *repairPlanOptions) open(ctx context.Context, a *console.App, r *request
 	allowForReplicas(c, planBytesPerReplica)
 	opt.Files, opt.Tell, opt.Compare, opt.Transactions = true, true, true, true
 	opt.GivenDisksOnly = o.inPlace
+	if o.inPlace {
+		opt.Release = r.Kafka
+	}
 	opt.Records = report.Level(o.level) == report.LevelRecords
 	opt.NowMs = time.Now().UnixMilli()
 	return openCase(ctx, a, r, c, &r.Input, opt)
@@ -253,7 +256,8 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(o.only)+len(cuts)+len(scans) == 0,
 		LeavesToStart: func(p *incident.Partition, f *finding.Finding) bool {
 			isLeft := o.inPlace && !namesActions && starts.IsLeftToStart(p, f)
-			if isLeft {
+			isReplaced := p.Asked != nil && p.Asked.Outcome == incident.AskedOtherTopic
+			if isLeft && !isReplaced {
 				t.LeaveToStart(f)
 			}
 			return isLeft

@@ -196,7 +196,7 @@ func (s *session) checkDirectories() {
 		s.scope.AddFindings(s.findings)
 	}
 	if s.opt.Compare || s.opt.Files {
-		missing := s.inc.MissingPartitions()
+		missing := slices.DeleteFunc(s.inc.MissingPartitions(), s.isLeftToLeader)
 		s.inc.Errors, s.lacksPartitions = append(s.inc.Errors, missing...), len(missing) > 0
 		s.findNodeFaults()
 	}

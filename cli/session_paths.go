@@ -31,7 +31,7 @@ func (s *session) newPaths(opt *incident.Options) *report.Paths {
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: r.TypedPaths(),
 		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
 		IsDenied:        slices.ContainsFunc(s.errors(), isDenied),
-		Online:          runbook.Online{Flags: s.clusterFlags()},
+		Online:          runbook.Online{Address: r.Bootstrap},
 		NowMs:           presentMs(s.c),
 		ByPartition:     len(s.in.Topics) > 0,
 		LostFound:       runbook.LostFound{Find: input.LostFound(s.c, s.inc.Clusters), ShowsAll: r.Full || s.app.JSON},

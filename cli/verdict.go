@@ -116,16 +116,17 @@ func runVerdict(ctx context.Context, a *console.App, r *request.Request, o *verd
 	}
 	if len(c.Brokers) == 0 && !slices.ContainsFunc(r.Paths, input.HasFiles) {
 		c.Close()
-		return answerOnEmptyDisk(a, r)
+		return answerOnEmptyDisk(ctx, a, r)
 	}
 	opt.All, opt.Release = o.all, r.Kafka
 	return verdictCase(ctx, a, r, c, o, opt)
 }
 
 // answerOnEmptyDisk ends with the error of inputs without data, and with the way back for a broker that has lost its disk.
-func answerOnEmptyDisk(a *console.App, r *request.Request) error {
-	if r.Bootstrap != "" {
-		goOffline(a, errNoTopic)
+func answerOnEmptyDisk(ctx context.Context, a *console.App, r *request.Request) error {
+	disk, err := describeEmptyDisk(ctx, a, r)
+	if err != nil {
+		return err
 	}
 	why := "the folder is empty"
 	folders := input.LostFoundAt(r.Paths)
@@ -133,7 +134,8 @@ func answerOnEmptyDisk(a *console.App, r *request.Request) error {
 		why = "a check of the file system has moved the logs to " + folders[at].Path
 	}
 	commands := runbook.Commands{Again: runbook.OnPaths(r.Paths...), LostFound: runbook.LostFound{ShowsAll: r.Full || a.JSON}}
-	list := runbook.ForLostFound(folders, commands, runbook.ForEmptyDisk(false, r.CommandConfig))
+	own := runbook.Commands{Again: r.Command, Paths: r.Paths, CommandConfig: r.CommandConfig, Online: runbook.Online{Address: r.Bootstrap}}
+	list := runbook.ForLostFound(folders, commands, runbook.ForEmptyDisk(own, disk, false))
 	return &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("no Kafka data in %s: %s", strings.Join(r.Paths, ", "), why), Steps: list}
 }
 

@@ -23,6 +23,8 @@ const (
 	AskedFollowerLonger = model.AskedFollowerLonger
 	AskedSynced         = model.AskedSynced
 	AskedCatchingUp     = model.AskedCatchingUp
+	AskedOffline        = model.AskedOffline
+	AskedUnassigned     = model.AskedUnassigned
 )
 
 // LeaderByCluster is the basis of a ruling that the running cluster has given.

@@ -32,11 +32,14 @@ type Purpose struct {
 	Reinstates bool
 	// Lost and Missing are the flags of export. Any other export reads all records.
 	Lost, Missing bool
+	// OpensIncident is set by --keep and --before, whose evidence the running cluster cannot replace.
+	OpensIncident bool
 }
 
 // PurposeOf returns the purpose of a command that has the flags for which isGiven returns true.
 func PurposeOf(isGiven func(name string) bool) Purpose {
-	return Purpose{Reinstates: isGiven("adopt") || isGiven("rebuild-metadata"), Lost: isGiven("lost"), Missing: isGiven("missing")}
+	return Purpose{Reinstates: isGiven("adopt") || isGiven("rebuild-metadata"), Lost: isGiven("lost"), Missing: isGiven("missing"),
+		OpensIncident: isGiven("keep") || isGiven("before")}
 }
 
 // takes reports whether a verb accepts a flag when it is used for some purpose.
@@ -48,7 +51,7 @@ func (v Verbs) takes(verb string, flag statement.Flag, p Purpose) bool {
 	case statement.Topic, statement.Partition:
 		return !p.Reinstates
 	case statement.Bootstrap:
-		return verb != "export" || p.Lost
+		return (verb != "export" || p.Lost) && !p.OpensIncident
 	case statement.Quick:
 		exportsAll := verb == "export" && !p.Lost && !p.Missing
 		return !p.Reinstates && !exportsAll

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/ownfiles"
 	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 )
@@ -91,7 +92,10 @@ func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 		}
 		return min(x.movableBytes(), x.dueAtStop(x.settings.LogConfig))
 	})
-	if foreign := space.Size - space.Free - ours; foreign > ours && !space.NoInodes {
+	kafscks := sum(own, (*Disk).movableOwnFiles)
+	room.Own += kafscks
+	freed += kafscks
+	if foreign := space.Size - space.Free - ours - kafscks; foreign > ours && !space.NoInodes {
 		room.Foreign += foreign // records are not deleted to make room for other files
 		return
 	}
@@ -118,6 +122,14 @@ func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 		}
 	}
 	room.Short = room.Short || freed < ours/10
+}
+
+// movableOwnFiles returns the size of kafsck's own files, unless a repair still needs them.
+func (d *Disk) movableOwnFiles() int64 {
+	if ownfiles.HasUnfinished(d.Own) {
+		return 0
+	}
+	return ownfiles.Bytes(d.Own)
 }
 
 // sizeLimitFor chooses retention.bytes for a topic's replicas on one disk. list has the largest replica first.

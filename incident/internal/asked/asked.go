@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/incident/internal/known"
@@ -33,9 +34,13 @@ func Compare(opt *model.Options, p *model.Partition, losses *loss.Finder) error 
 		return nil
 	}
 	end := live[0].Log.LogEndOffset
-	p.Asked = &model.Asked{State: model.SurveyOf(p), From: end, End: end, Epoch: -1}
+	p.Asked = &model.Asked{State: model.SurveyOf(p), From: end, End: end, Epoch: -1, LogDir: live[0].Log.Partition.LogDir.Path, Bytes: live[0].Log.Bytes}
 	c := &comparison{Asked: p.Asked, opt: opt, p: p, own: live[0], losses: losses}
-	if c.Outcome = c.outcome(); !c.Outcome.HasLeader() {
+	c.Outcome = c.outcome()
+	if c.Outcome == model.AskedOtherTopic {
+		c.reportOtherTopic()
+	}
+	if !c.Outcome.HasLeader() {
 		return nil
 	}
 	c.compareStart()
@@ -54,16 +59,39 @@ func (c *comparison) outcome() model.Outcome {
 	case s == nil:
 		return model.AskedNotShown
 	case s.TopicID != "" && c.p.TopicID != "" && s.TopicID != c.p.TopicID:
-		c.State = nil
 		return model.AskedOtherTopic
-	case c.own.Log.Partition.LogDir.Live:
+	case isRunning(c.own):
 		return c.whileRunning()
-	case s.Leader < 0:
+	case s.HasNoLeader():
 		return c.besideFollowers()
 	case s.Log == nil:
 		return model.AskedUnanswered
 	}
 	return c.besideLeader()
+}
+
+// isRunning looks at all log directories, because a broker unlocks one that it takes offline.
+func isRunning(c *model.Copy) bool {
+	dir := c.Log.Partition.LogDir
+	return dir.Live || (dir.Broker != nil && slices.ContainsFunc(dir.Broker.Dirs, func(d *logdir.LogDir) bool { return d.Live }))
+}
+
+// reportOtherTopic deals with a log whose topic id is not the cluster's. Only KRaft sets it aside. With ZooKeeper, the broker
+// refuses the partition and never fetches it (ReplicaManager.becomeLeaderOrFollower).
+func (c *comparison) reportOtherTopic() {
+	if !c.p.Cluster.UsesZooKeeper() || !c.own.Broker.In(c.State.Replicas) {
+		c.State = nil
+		return
+	}
+	if c.opt.Files {
+		const code = finding.TopicIDMismatch
+		c.p.Findings = append(c.p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),
+			Summary: fmt.Sprintf("it has the topic id %s, and the cluster has %s, so the broker never fetches this partition", c.p.TopicID, c.State.TopicID)})
+	}
+}
+
+func (c *comparison) place() finding.Location {
+	return check.Subject{Partition: c.p.Name, TopicID: c.p.TopicID, Broker: c.own.Broker.Name}.At(c.own.Dir)
 }
 
 func historyOf(l *restorecall.Log) (history epoch.Cache) {
@@ -122,7 +150,11 @@ func (c *comparison) besideFollowers() model.Outcome {
 func (c *comparison) whileRunning() model.Outcome {
 	s := c.State
 	switch {
-	case s.Leader < 0:
+	case !c.own.Broker.In(s.Replicas):
+		return model.AskedUnassigned
+	case c.own.Broker.In(s.Offline) && c.p.Cluster.Survey.IsUp(c.own.Broker.ID):
+		return model.AskedOffline
+	case s.HasNoLeader():
 		return model.AskedUnled
 	case s.Log == nil:
 		return model.AskedUnanswered

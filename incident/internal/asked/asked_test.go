@@ -60,7 +60,8 @@ func result(p *incident.Partition) string {
 func TestComparison(t *testing.T) {
 	const inSync = "create 1,2\nreplica 1 e0:0..10 ; "
 	const alone = "create 1,2 min.insync.replicas=1\nfence 2 ; change isr=1\nwrite e0:5..10\nreplica 1 e0:0..10 ; "
-	const late = "create 1,2\nreplica 1 e0:5..10 ; hw 10"
+	const shortened = "create 1,2\nreplica 1 e0:5..10 ; hw 10"
+	const late = shortened + " ; epochs 0:0"
 	for _, row := range []struct {
 		rule, scenario string
 		answer         *restorecall.Partition
@@ -83,6 +84,7 @@ func TestComparison(t *testing.T) {
 		{"neither does a leader with older epochs", "replica 1 e5:0..10 ; hw 10", led(0, 20, "0:0"), "unrelated"},
 
 		{"a later start is a hole if retention does not explain it", late, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":2,"Bytes":-1}}}`), "follows, lacks 2..5"},
+		{"unless the epoch file shows that Kafka has deleted them", shortened, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":2,"Bytes":-1}}}`), "follows"},
 		{"the age of the records explains it", late, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":5,"Bytes":-1}}}`), "follows"},
 		{"so does the size of the log", late, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":0,"Bytes":100}}}`), "follows"},
 		{"a compacted or tiered log has its own rules", late, led(0, 10, "0:0"), "follows"},

@@ -24,6 +24,8 @@ func (c *comparison) compareStart() {
 	case r == nil || c.own.Log.Partition.OmittedSegments() > 0:
 		return
 	case first <= r.Unexpired, r.Bytes >= 0 && c.own.Log.Bytes >= r.Bytes:
+	case c.isDeletedByKafka(first):
+		c.WasShortened = true
 	default:
 		if c.opt.Files && first <= leader.End {
 			c.p.Findings = lists.Without(c.p.Findings, isSuspicion)
@@ -38,8 +40,15 @@ func (c *comparison) compareStart() {
 	c.p.Findings = lists.Without(c.p.Findings, isSuspicion)
 }
 
+// isDeletedByKafka reports whether leader-epoch-checkpoint begins with the first segment. Kafka shortens that file with the
+// log, and by the retention of that time.
+func (c *comparison) isDeletedByKafka(first int64) bool {
+	listed := c.p.ExtentOf(c.own).Listed
+	return listed.IsPossible() && listed.Offset >= first
+}
+
 func (c *comparison) lateStart(from, to int64) finding.Finding {
-	at := check.Subject{Partition: c.p.Name, TopicID: c.p.TopicID, Broker: c.own.Broker.Name}.At(c.own.Dir)
+	at := c.place()
 	at.From = from
 	at.To = to
 	return finding.Finding{Code: finding.OldestSegmentRemoved, Severity: finding.Warning, Count: 1, At: at, Next: check.Next(finding.OldestSegmentRemoved),

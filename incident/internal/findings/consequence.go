@@ -38,7 +38,10 @@ func loaderOf(ctx context.Context, p *model.Partition, c *model.Copy) check.Load
 
 // gradeByLoad applies the rule to the findings about one replica.
 func gradeByLoad(p *model.Partition, c *model.Copy, load check.Loader, list []finding.Finding) []finding.Finding {
-	if c.State != replica.Live || slices.ContainsFunc(list, isDamage) || !slices.ContainsFunc(list, isUnusual) {
+	if c.State != replica.Live {
+		return gradeLeftover(p, c, load, list)
+	}
+	if slices.ContainsFunc(list, isDamage) || !slices.ContainsFunc(list, isUnusual) {
 		return list
 	}
 	loaded := load()
@@ -53,6 +56,30 @@ func gradeByLoad(p *model.Partition, c *model.Copy, load check.Loader, list []fi
 		cuts := slices.ContainsFunc(loaded.Actions, func(a broker.Action) bool { return a.Action == broker.ActTruncate })
 		effect := "the next start " + words.If(cuts, "drops ", "hides ") + words.Offsets(loaded.LogEndOffset, c.Log.LogEndOffset)
 		return escalate(list, at, effect, "", func(file string) bool { return path.Ext(file) == ".log" })
+	}
+	return list
+}
+
+// gradeLeftover applies the rule to a -delete, -stray or -future directory. Kafka loads it like any other log, and only then
+// looks at its name (LogManager.loadLog).
+func gradeLeftover(p *model.Partition, c *model.Copy, load check.Loader, list []finding.Finding) []finding.Finding {
+	isLoaded := slices.Contains([]replica.State{replica.Delete, replica.Stray, replica.Future}, c.State)
+	if !isLoaded || !slices.ContainsFunc(list, isUnusual) {
+		return list
+	}
+	loaded := load()
+	if loaded == nil || isAppleDouble(loaded.File) {
+		return list
+	}
+	if loaded.Outcome != broker.BrokerAborts && loaded.Outcome != broker.DirOffline {
+		return list
+	}
+	isCause := func(file string) bool { return path.Base(file) == loaded.File }
+	list = escalate(list, subjectOf(p, c.Broker.Name).At(c.Dir), "the next start fails", loaded.Why, isCause)
+	for _, f := range list {
+		if isDamage(f) && (isCause(f.At.File) || f.Code == finding.StartUnsafe) {
+			p.FailingLeftovers = append(p.FailingLeftovers, f)
+		}
 	}
 	return list
 }

@@ -33,23 +33,29 @@ const (
 const (
 	AskedSynced     Outcome = "in-sync"
 	AskedCatchingUp Outcome = "catching-up"
+	AskedOffline    Outcome = "offline"    // the broker has taken its log directory offline
+	AskedUnassigned Outcome = "unassigned" // the partition has been moved to other brokers
 )
 
 // IsCompared reports whether the replica was compared with all that its start depends on.
 func (o Outcome) IsCompared() bool {
-	return slices.Contains([]Outcome{AskedFollows, AskedTruncates, AskedPassed, AskedLongest, AskedFollowerLonger, AskedSynced, AskedCatchingUp}, o)
+	return slices.Contains([]Outcome{AskedFollows, AskedTruncates, AskedPassed, AskedLongest, AskedFollowerLonger, AskedSynced, AskedCatchingUp,
+		AskedOffline, AskedUnassigned}, o)
 }
 
 // HasLeader reports whether the replica was compared with the log of a leader.
 func (o Outcome) HasLeader() bool {
-	return o.IsCompared() && o != AskedLongest && o != AskedFollowerLonger
+	return slices.Contains([]Outcome{AskedFollows, AskedTruncates, AskedPassed, AskedSynced, AskedCatchingUp}, o)
 }
 
 // Asked is the comparison of one broker's replica with what the running cluster says about its partition.
 type Asked struct {
 	Outcome Outcome
-	// State is nil if the cluster does not show the topic, or has another one of its name.
+	// State is nil if the cluster does not show the topic, or has another one of its name and sets this log aside.
 	State *restorecall.Partition
+	// LogDir is the log directory that has the replica, as the inputs name it, and Bytes is its size.
+	LogDir string
+	Bytes  int64
 	// End is the replica's log end offset. Its start truncates [From, End), which begins in the leader epoch Epoch.
 	From, End int64
 	Epoch     int32
@@ -59,6 +65,8 @@ type Asked struct {
 	IsKept bool
 	// HasOldest is set if the leader's start or the retention explains where the replica begins.
 	HasOldest bool
+	// WasShortened is set if Kafka has deleted records here that the leader has, and that today's retention would keep.
+	WasShortened bool
 	// Tail are the truncated records, if an ordinary failover explains them. They are exported like losses, but do not count.
 	Tail []Loss
 }

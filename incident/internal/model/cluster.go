@@ -30,6 +30,8 @@ type Cluster struct {
 	Properties []clusterstate.Properties
 	// Timing says how long the cluster takes to notice and to record events.
 	Timing clusterstate.Timing
+	// Address is that of --bootstrap-server, or "".
+	Address string
 	// NamedRelease is the Kafka release that the user named for the whole run, or zero.
 	NamedRelease broker.Version
 	// OwnProperties maps a node to its own server.properties, if that file was given and could be identified.

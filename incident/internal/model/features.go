@@ -1,6 +1,10 @@
 package model
 
-import "kafsck/internal/admin/kafkacmd"
+import (
+	"slices"
+
+	"kafsck/internal/admin/kafkacmd"
+)
 
 // Has reports whether the inputs prove that the cluster's Kafka release has a feature. The evidence is the
 // metadata.version, or the format of the nodes in ZooKeeper.
@@ -17,10 +21,14 @@ func (cl *Cluster) TruncatesOnFetch() bool {
 	return cl.Metadata != nil || cl.StateFromZooKeeper() && !cl.ZooKeeper.Oldest.Before(2, 7)
 }
 
-// Secured gives the file of Options.CommandConfig to a command of Kafka's tools. The cluster may be nil.
+// Secured gives the Address and the file of Options.CommandConfig to a command of Kafka's tools. The cluster may be nil.
 func (cl *Cluster) Secured(command []string) []string {
 	if cl == nil {
 		return command
 	}
-	return kafkacmd.SecuredWords(command, cl.CommandConfig)
+	command = slices.Clone(kafkacmd.SecuredWords(command, cl.CommandConfig))
+	if at := slices.Index(command, kafkacmd.Broker); at >= 0 && cl.Address != "" {
+		command[at] = cl.Address
+	}
+	return command
 }

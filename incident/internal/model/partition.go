@@ -157,6 +157,8 @@ type Partition struct {
 	FailedOver bool
 	// OwnLogs are the replicas that are damaged, or have no in-sync peer.
 	OwnLogs []OwnLog `cbor:"-"`
+	// FailingLeftovers are the findings in -delete, -stray and -future directories that make a start fail.
+	FailingLeftovers []finding.Finding `cbor:",omitempty"`
 	// Asked is nil unless the running cluster was asked about the only replica among the inputs.
 	Asked *Asked `cbor:"-"`
 	// HandedOver are the former leaders that have shut down cleanly with a few batches under way.

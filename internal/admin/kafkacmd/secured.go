@@ -10,8 +10,11 @@ import (
 // Connection is the part of a command line that names the placeholder Broker.
 const Connection = " --bootstrap-server " + Broker
 
-// Hint is for the first command that connects to the cluster, if there is no file with client properties.
-const Hint = "HOST is a running broker. For TLS or SASL, give kafsck --command-config FILE."
+// HostHint is for the first command that connects to the cluster.
+const HostHint = "HOST is a running broker."
+
+// Hint takes its place if there is no file with client properties.
+const Hint = HostHint + " For TLS or SASL, give kafsck --command-config FILE."
 
 // Secured gives a file with client properties to every tool in a shell line that connects to the placeholder Broker,
 // unless the file is "" or the line has one. The flag follows the address, because some tools refuse it after their

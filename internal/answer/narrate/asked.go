@@ -20,15 +20,20 @@ func askedHeadline(v *verdict.Case) (word, text string) {
 	who := a.Broker.Label()
 	intact := words.If(v.LossOnly, "no loss was found on ", "no damage was found on ") + who
 	behind := len(a.With(incident.AskedCatchingUp))
+	synced := len(a.With(incident.AskedSynced))
 	switch {
+	case v.IsDone() && synced == 0:
+		return v.Quick.Word("DONE"), who + " runs, and has no partition"
 	case v.IsDone():
-		return "DONE", who + " is in sync in " + words.Plural(len(a.Replicas), "its only partition", "all "+words.Partitions(len(a.Replicas)))
+		return v.Quick.Word("DONE"), who + " is in sync in " + words.Plural(synced, "its only partition", "all "+words.Partitions(synced))
+	case len(a.Offline) > 0:
+		return "OFFLINE", who + " runs without " + words.Comma(len(a.Offline)) + " of its partitions"
 	case behind > 0:
 		return "CATCHING UP", who + " is not in sync yet in " + words.Comma(behind) + " of " + words.Partitions(len(a.Replicas))
 	case len(a.Uncompared()) > 0:
 		return verdict.NotComparedWord, intact + ", but " + words.Comma(len(a.Uncompared())) + " of " + words.Partitions(len(a.Replicas)) + " could not be compared"
 	case a.IsLocked:
-		return v.Quick.Word("OK"), intact + ", and it is in sync in the " + words.Partitions(len(a.Replicas)) + " of this run"
+		return v.Quick.Word("OK"), intact + ", and it is in sync in the " + words.Partitions(synced) + " of this run"
 	case len(a.With(incident.AskedFollowerLonger)) > 0:
 		return verdict.AtRisk.Word(), "the start of " + who + " would truncate other replicas"
 	}
@@ -38,7 +43,7 @@ func askedHeadline(v *verdict.Case) (word, text string) {
 // whyUncompared has the cause for each outcome that is no comparison.
 var whyUncompared = map[incident.AskedOutcome]string{
 	incident.AskedNotShown:     "the topic was deleted, or this user may not see it",
-	incident.AskedOtherTopic:   "the topic was created again, with another id",
+	incident.AskedOtherTopic:   "the cluster has another topic id for it",
 	incident.AskedUnanswered:   "the leader has not answered",
 	incident.AskedUnrelated:    "the leader's epochs do not show where the logs part",
 	incident.AskedUnled:        "there is no leader",
@@ -58,6 +63,13 @@ func ClusterAnswer(v *verdict.Case) (sentences []string) {
 	}
 	name := func(x verdict.AskedReplica) string { return x.Name }
 	tails := lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return len(x.Tail) > 0 })
+	if len(a.Offline) > 0 {
+		sentences = append(sentences, fmt.Sprintf("%s has taken %s offline, with %s. Its server log has the cause, and only a restart brings that back.",
+			words.Capital(a.Broker.Label()), offlineDirs(a), words.Few(a.Offline, namedReplicas)))
+	}
+	say(a.With(incident.AskedUnassigned), "The cluster no longer assigns %s to this broker, so that log is only left over.", name)
+	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.WasShortened }),
+		"Kafka has deleted old records of %s here that the leader still has, as after a change of the retention. They go once this broker leads.", name)
 	say(covered(v), "The leader's log covers the offsets that this broker lacks in %s.", ledBy)
 	say(a.With(incident.AskedCatchingUp), "Still catching up: %s.", distance)
 	say(a.With(incident.AskedFollowerLonger), "A start would truncate a longer replica of %s.", longerFollower)
@@ -73,11 +85,22 @@ func ClusterAnswer(v *verdict.Case) (sentences []string) {
 	if a.IsInSync() && !v.IsDone() && v.Class() != verdict.OK {
 		sentences = append(sentences, words.Capital(a.Broker.Label())+" is in sync in all its partitions.")
 	}
-	if len(a.NotOnDisk) > 0 {
+	if len(a.NotOnDisk) > 0 && len(a.Replicas) > 0 {
 		sentences = append(sentences, "The cluster also assigns "+words.Few(a.NotOnDisk, namedReplicas)+" to this broker, which these directories lack.")
+	}
+	if others := a.Survey.Leaderless; len(others) > 0 {
+		sentences = append(sentences, "No leader answers for "+words.Few(others, namedReplicas)+", of which this broker has no replica.")
 	}
 	compared := len(a.Replicas) - len(a.Uncompared())
 	return append(sentences, "Compared with the running cluster: the epochs and offsets of "+words.Partitions(compared)+", but no batches.")
+}
+
+func offlineDirs(a *verdict.Asked) string {
+	dirs := a.Survey.OfflineDirs
+	if len(dirs) == 0 {
+		return "a log directory"
+	}
+	return words.Plural(len(dirs), "the log directory ", "the log directories ") + words.Few(dirs, namedReplicas)
 }
 
 func fewReplicas(list []verdict.AskedReplica, describe func(verdict.AskedReplica) string) string {
@@ -95,7 +118,10 @@ func whyNotCompared(a *verdict.Asked, x verdict.AskedReplica) string {
 	if a.Broker.Is(x.State.Leader) && !a.IsLocked {
 		return "the cluster still names this broker as the leader"
 	}
-	return whyUncompared[x.Outcome] + words.When(a.Survey.IsUp(x.State.Leader), " ("+x.State.Failure+")")
+	if address := a.Survey.Addresses[x.State.Leader]; address != "" {
+		return fmt.Sprintf("the leader, broker %d, cannot be reached at %s", x.State.Leader, address)
+	}
+	return whyUncompared[x.Outcome] + " (" + x.State.Failure + ")"
 }
 
 // covered returns the short or damaged replicas whose leaders have lost nothing.

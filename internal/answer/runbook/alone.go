@@ -20,7 +20,8 @@ import (
 // isOneDisk reports whether the inputs are one broker of several, and nothing shows that the incident concerns the others.
 func (r *runbook) isOneDisk() bool {
 	c := r.Case
-	oneOfSeveral := c.LacksReplicas() && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known
+	hasOthers := c.LacksReplicas() || (r.hasAnswer() && len(c.Asked.Replicas) == 0)
+	oneOfSeveral := hasOthers && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known
 	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH
 	widerIncident := r.Stopped || r.predatesRepair() || needsNewRound
 	return oneOfSeveral && !widerIncident
@@ -160,7 +161,8 @@ func (r *runbook) needsWayBack(b incident.BrokerRef) bool {
 
 // isSick reports whether the files of that broker need more than a start.
 func (r *runbook) isSick() bool {
-	return r.appliesPlan() || r.obstacles().Has(decision.Finding, decision.Refetch, decision.MetadataRefetch, decision.NewDisk)
+	hasOfflineDir := len(r.Case.Asked.Offline) > 0
+	return r.appliesPlan() || hasOfflineDir || r.obstacles().Has(decision.Finding, decision.Refetch, decision.MetadataRefetch, decision.NewDisk)
 }
 
 func (r *runbook) showsLoss() bool {

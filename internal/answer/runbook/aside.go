@@ -58,6 +58,7 @@ func byLogDir(logs []verdict.OwnLog) (groups lists.Groups[string, verdict.OwnLog
 
 // entriesOf returns what has to leave a log directory with some of its logs.
 func entriesOf(logs []verdict.OwnLog) []string {
+	logs = lists.Without(logs, func(x verdict.OwnLog) bool { return x.StaysInPlace })
 	names := starts.Names(lists.Without(logs, func(x verdict.OwnLog) bool { return x.IsMissing }))
 	if slices.ContainsFunc(logs, func(x verdict.OwnLog) bool { return x.IsCleaned }) {
 		return append(names, cleanerOffsets)
@@ -70,7 +71,7 @@ func (r *runbook) refetchOwn(b incident.BrokerRef) {
 	groups := byLogDir(r.leftToMove())
 	for dir, logs := range groups.All {
 		emptiesMarker := r.judgement().EmptiesMarker(logs)
-		present := lists.Without(logs, func(x verdict.OwnLog) bool { return x.IsMissing })
+		present := lists.Without(logs, func(x verdict.OwnLog) bool { return x.IsMissing || x.StaysInPlace })
 		hasBadBatch := slices.ContainsFunc(present, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsDamage })
 		var costs []verdict.Refetch
 		for _, x := range present {
@@ -80,7 +81,8 @@ func (r *runbook) refetchOwn(b incident.BrokerRef) {
 		if len(present) == 0 {
 			text = "Remove the state that Kafka has of " + fewLogs(logs) + ", which it fetches again."
 		}
-		if names := entriesOf(logs); len(names) > 0 || (emptiesMarker && logs[0].HasCleanMarker) {
+		hasMarker := logs[0].HasCleanMarker && (!r.hasAnswer() || r.Metadata.OneDisk.RegistersAsClean)
+		if names := entriesOf(logs); len(names) > 0 || (emptiesMarker && hasMarker) {
 			r.addMove(b, refetchTitle(b), text+acksCost(costs), dir, names, emptiesMarker)
 		}
 	}

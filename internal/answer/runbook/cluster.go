@@ -20,8 +20,8 @@ import (
 
 // Online is the part of a run with --bootstrap-server. It is zero without that flag.
 type Online struct {
-	// Flags are those that reach the cluster, whether it has answered or not.
-	Flags []string
+	// Address is the value of that flag, whether the cluster has answered or not.
+	Address string
 	// Kept and MovesToOtherDisk are set by kafsck repair.
 	Kept             starts.Kept
 	MovesToOtherDisk bool
@@ -33,7 +33,7 @@ func (r *runbook) hasAnswer() bool { return r.Case.Asked.Survey != nil }
 func OfferCluster(list steps.List, c Commands) string {
 	asksCluster := func(s steps.Step) bool { return s.Condition != nil && strings.Contains(s.Command, kafkacmd.Connection) }
 	hasFolder := c.Folder != nil && c.Folder.isOnDisk()
-	if len(c.Online.Flags)+len(c.Bundles) > 0 || hasFolder || !slices.ContainsFunc(list, asksCluster) {
+	if len(c.Bundles) > 0 || hasFolder || !slices.ContainsFunc(list, asksCluster) {
 		return ""
 	}
 	return "To have kafsck ask the cluster instead of the checks below, add " + strings.TrimSpace(kafkacmd.Connection)
@@ -105,17 +105,39 @@ func (r *runbook) restoreAndCheck() {
 
 // afterStartCommand returns the verdict on the running broker.
 func (r *runbook) afterStartCommand() string {
-	flags := append([]string{"--quick"}, r.Online.Flags...)
+	var receipts []string
 	for _, x := range r.exports() {
-		flags = append(flags, "--known", receipt.Beside(x.File))
+		receipts = append(receipts, receipt.Beside(x.File))
 	}
-	return OnPaths(r.ownDirs()...)("", flags...)
+	return r.quickVerdictOn(r.ownDirs(), receipts...)
+}
+
+// quickVerdictOn returns a later verdict on the same broker, with the flags that still hold then.
+func (r *runbook) quickVerdictOn(dirs []string, known ...string) string {
+	flags := []string{"--quick"}
+	flags = append(flags, lists.Without(r.Lasting, func(word string) bool { return word == "--quick" })...)
+	give := func(flag, value string) {
+		for i := 1; i < len(flags); i++ {
+			if flags[i-1] == flag && flags[i] == value {
+				return
+			}
+		}
+		if value != "" {
+			flags = append(flags, flag, value)
+		}
+	}
+	give("--bootstrap-server", r.Online.Address)
+	give("--command-config", r.CommandConfig)
+	for _, file := range known {
+		give("--known", file)
+	}
+	return OnPaths(dirs...)("", flags...)
 }
 
 func (r *runbook) referToOwnDirectories() {
-	s := r.add(steps.Inspect, "check the running broker", nil, "%s answers, but does not run on these directories. Start no second one, and run this on its own: LOGDIR stands for all of them.",
-		words.Capital(r.Case.Asked.Broker.Label()))
-	s.Command = OnPaths(anyLogDir)("", append([]string{"--quick"}, r.Online.Flags...)...)
+	s := r.add(steps.Inspect, "check the running broker", nil, "Broker %d answers, but does not run on these directories. Start no second one, and run this on its own: LOGDIR stands for all of them.",
+		r.judgement().Survey().Broker)
+	s.Command = r.quickVerdictOn([]string{anyLogDir})
 }
 
 // awaitSync adds what is left for a broker that runs.
@@ -134,6 +156,9 @@ func (r *runbook) awaitSync() {
 			names = append(names, x.Name)
 		}
 		r.addCheck("check the ISR", r.describeLogs(names), "As a user who may see all topics, check that this shows a Leader of %s, and %s in Isr.", words.Few(names, examples), a.Broker.Name)
+	}
+	if a.IsInSync() {
+		r.removeThrottles()
 	}
 	if r.Case.Missing().Partitions > 0 {
 		r.inspect("loss", "See the lost records. No file among these inputs has any that are still to be sent.")
@@ -167,54 +192,17 @@ func (r *runbook) holdStop() (ends bool) {
 	return true
 }
 
-// awaitCondition names a condition that does not hold, and its remedy.
-func (r *runbook) awaitCondition(t starts.Test) {
-	again := r.goOn("")
-	if r.inPlace != nil {
-		again = r.inPlace.Repeat()
-	}
-	cause, remedy := r.explain(t)
-	s := Repeat(words.Capital(cause)+". "+remedy, again)
-	s.Condition = &t.Condition
-	r.list = append(r.list, s)
-}
-
-// explain says why a condition does not hold, and what to do about it.
-func (r *runbook) explain(t starts.Test) (cause, remedy string) {
-	survey := r.Metadata.OneDisk.Survey
-	who := r.Case.Asked.Broker.Label()
-	partitions := words.Few(t.Against, examples)
-	isOfPartitions := t.Kind == decision.PartitionsLed || t.Kind == decision.AnotherLeads
-	switch {
-	case isOfPartitions && slices.Contains(survey.Brokers, survey.Broker):
-		return "the cluster has not noticed yet that " + who + " is down", "Run this again once its session has ended. If that does not happen, the controllers have no quorum; then run kafsck recover."
-	case t.Kind == decision.PartitionsLed:
-		return "no broker leads " + partitions + ", so more than this one is down",
-			"Run this again once there are leaders. If other brokers have crashed too, start none, and run kafsck recover, or give kafsck the disks of all nodes."
-	case t.Kind == decision.AnotherLeads:
-		return "the log of " + partitions + " has to be fetched again, but no other broker leads it, or " + who + " can still be elected",
-			"Run this again once the other replicas are in sync. If none can be, give kafsck their disks."
-	case t.Kind == decision.SpaceFree:
-		return "the leader has " + words.Bytes(t.Needed) + " of " + partitions + " to fetch, and only " + words.Bytes(t.Free) + " are free",
-			"Make room, or give kafsck repair a folder on another disk with --aside. Then run this again."
-	case t.Kind == decision.OthersInSync:
-		return who + " has to stop, but no other replica of " + partitions + " is in sync", "Leave it running, and run this again once one is."
-	case t.Kind == decision.BrokersRun:
-		return "no quorum exists without " + who + ", and " + narrate.Brokers(verdict.BrokerRefs(t.Missing...)) + words.Plural(len(t.Missing), " does", " do") + " not answer either",
-			"Run this again once the other brokers run. If they have crashed too, start none, and run kafsck recover."
-	case t.Kind == decision.QuorumStands:
-		return who + " has to stop, but " + voters(t.Missing) + " not following the quorum, which would then end", "Leave it running, bring the other voters back, and run this again."
-	}
-	return "this node may have lost a vote or metadata, and " + voters(t.Missing) + " not following the quorum", "Bring the other voters back, and run this again."
-}
-
 // repairsWithCluster reports whether kafsck repair takes the next steps, and asks the cluster for that.
 func (r *runbook) repairsWithCluster(b incident.BrokerRef) bool {
 	if !r.hasAnswer() || r.Planned != nil || len(r.Bundles) > 0 {
 		return false
 	}
-	moves := len(entriesOf(r.judgement().Movable())) + len(r.judgement().MovableMetadata())
-	return r.isRunning(b) || r.obstacles().Has(decision.Repair) || moves > 0
+	j := r.judgement()
+	movable := j.Movable()
+	hasMove := len(entriesOf(movable))+len(j.MovableMetadata()) > 0
+	hasMarker := r.Metadata.OneDisk.RegistersAsClean && j.EmptiesMarker(movable)
+	needsWork := hasMove || hasMarker || r.obstacles().Has(decision.Repair)
+	return r.isRunning(b) || needsWork
 }
 
 func (r *runbook) repairWithCluster(b incident.BrokerRef) {

@@ -170,11 +170,15 @@ func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.
 
 // keepEnds adds kafsck prestart, whose exit code is always 0.
 func (r *runbook) keepEnds(b incident.BrokerRef, _ decision.Condition) *steps.Step {
+	return r.addPrestart(b, fmt.Sprintf("Go on if it says %q.", AllKept))
+}
+
+func (r *runbook) addPrestart(b incident.BrokerRef, afterwards ...string) *steps.Step {
 	dirs := r.ownDirs()
 	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the newest records, which a start can truncate.", b.Label())
-	s.GoOn(fmt.Sprintf("Go on if it says %q.", AllKept))
+	s.GoOn(strings.Join(afterwards, " "))
 	s.GoOn(words.When(dirs[0] == anyLogDir, "LOGDIR is all its log directories, never a copy."))
-	s.Command = OnPaths(dirs...)("prestart")
+	s.Command = cmp.Or(r.Online.Kept.Command, OnPaths(dirs...)("prestart"))
 	s.OnBroker = true
 	return s
 }

@@ -106,6 +106,11 @@ func (r *runbook) freeSpace() (ends bool) {
 			flags = append(flags, "--freed", b.String())
 		}
 	}
+	if r.hasAnswer() {
+		r.isOnOneMachine = true
+		r.list = append(r.list, GoOn(r.goOn("", flags...)))
+		return true
+	}
 	return r.copyAndRunAgain(flags...)
 }
 
@@ -116,6 +121,8 @@ type Room struct {
 	// Unneeded is the size of the files that the current settings would delete. Move prints a script that moves them.
 	Unneeded int64
 	Move     string
+	// Own is the size of kafsck's own backups and kept ends that may be moved.
+	Own int64
 	Limits   []Limit
 	// Short is set if Unneeded and Limits together free too little space.
 	Short bool
@@ -155,6 +162,9 @@ func ForFullDisk(room Room) (list steps.List) {
 		room.Broker.Name, words.If(len(room.Limits) > 0, " If you can enlarge its volume, do that instead of all steps but the last.", ""))
 	if room.Unneeded > 0 {
 		move(room.Move, words.Bytes(room.Unneeded)+" of leftovers and expired segments")
+	}
+	if room.Own > 0 {
+		addTo(&list, steps.Manual, "move kafsck's files away", who, "Move kafsck's own files, which are named above and take %s, to another disk. Do not delete them yet.", words.Bytes(room.Own))
 	}
 	for _, l := range room.Limits {
 		addTo(&list, steps.Setting, "limit "+l.Topic, nil, "Limit %s to %s a partition, which frees %s here and keeps the disk from filling again. Its oldest records are then deleted from all replicas, read or not. If no broker is up, or most controllers are down, do this right after the start.",

@@ -23,6 +23,9 @@ import (
 func (r *runbook) settleEmptyDisks() (ends bool) {
 	for _, d := range r.Metadata.EmptyDisks {
 		node := verdict.BrokerRefs(d.Broker)
+		if survey := r.Metadata.OneDisk.Survey; survey != nil {
+			d.OnlyInSync = lists.Without(d.OnlyInSync, survey.IsLedElsewhere)
+		}
 		isRunning := r.Nodes.SeemsToServe(node[0]) || r.Nodes.IsProvedRunning(node[0])
 		if !isRunning {
 			r.toStart = verdict.Union(r.toStart, node...)

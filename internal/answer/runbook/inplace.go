@@ -6,6 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/incident"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
@@ -28,6 +29,8 @@ type InPlace struct {
 	WithOtherDisks string
 	// IsStatedDown is set if --down was given. A repair assumes that of any broker that does not hold its lock.
 	IsStatedDown bool
+	// NamesEpochFiles is set if the PATHs are those files.
+	NamesEpochFiles bool
 	// WaitsToKeep is set if the operator has not allowed this run to keep the ends of the logs.
 	WaitsToKeep bool
 	// Done is nil unless actions were applied.
@@ -49,10 +52,8 @@ func (x *InPlace) MayChange() func(partition string) bool {
 		for _, l := range r.ownLogs(decision.Refetch) {
 			withheld[l.Name] = true
 		}
-		for _, a := range r.Planned.Plan.Actions {
-			if len(r.restart.AbsentReplicas[a.Partition]) > 0 && (len(a.Loses) > 0 || a.Confirm) {
-				withheld[a.Partition] = true
-			}
+		for _, name := range slices.Concat(r.needOtherReplicas(), r.judgement().HeldByMarker()) {
+			withheld[name] = true
 		}
 	}
 	r := x.newRunbook()
@@ -61,22 +62,45 @@ func (x *InPlace) MayChange() func(partition string) bool {
 	}
 }
 
-// Needless returns the actions on the logs that the steps move aside, unless the plan has no others.
-func (x *InPlace) Needless() (ids []string) {
+// needOtherReplicas returns the partitions whose repair gives up records or rests on a choice, although a replica was not read.
+func (r *runbook) needOtherReplicas() (partitions []string) {
+	for _, a := range r.Planned.Plan.Actions {
+		hasOthers := len(r.restart.AbsentReplicas[a.Partition]) > 0 || (r.hasAnswer() && r.Case.Asked.Survey.IsLedElsewhere(a.Partition))
+		if hasOthers && (len(a.Loses) > 0 || a.Confirm) {
+			partitions = append(partitions, a.Partition)
+		}
+	}
+	return partitions
+}
+
+// Needless returns the actions that will not be carried out, and the partitions whose records are fetched instead. It also
+// leaves out a new leader-epoch-checkpoint that would hide the removal of the oldest segments.
+func (x *InPlace) Needless() (ids, fetched []string) {
 	r, found := x.loneBroker()
 	if !found {
-		return nil
+		return nil, nil
 	}
-	refetched := starts.Names(r.ownLogs(decision.Refetch))
+	fetched = starts.Names(r.ownLogs(decision.Refetch))
+	awaited := starts.Names(r.ownLogs(decision.Repair))
+	costly := r.needOtherReplicas()
+	for _, log := range r.restart.OwnLogs {
+		isCutByStart := log.AtStart == incident.FindsShort && !slices.Contains(awaited, log.Name)
+		if isCutByStart && slices.Contains(costly, log.Name) {
+			fetched = lists.AppendNew(fetched, log.Name)
+		}
+	}
+	suspect := starts.Names(r.judgement().MayLackOldest())
 	for _, a := range r.Planned.Plan.Actions {
-		if slices.Contains(refetched, a.Partition) && a.Kind != repair.Refetch {
+		isNamed := x.NamesEpochFiles && a.Kind == repair.RewriteEpochs
+		erasesProof := slices.Contains(suspect, a.Partition) && slices.Equal(a.Findings, []string{string(finding.EpochFileMissing)})
+		// Without the cluster's answer, the move is up to the operator, so the log should be able to load.
+		staysUseful := a.Kind == repair.Refetch || (a.Kind == repair.RewriteEpochs && !r.hasAnswer())
+		isReplaced := slices.Contains(fetched, a.Partition) && !staysUseful
+		if !isNamed && (erasesProof || isReplaced) {
 			ids = append(ids, a.ID)
 		}
 	}
-	if len(ids) == len(r.Planned.Plan.Actions) {
-		return nil
-	}
-	return ids
+	return ids, fetched
 }
 
 // loneBroker reports whether the metadata show a broker that rejoins alone.
@@ -112,6 +136,9 @@ func lowersWatermark(p *repair.Plan) bool {
 // Steps returns what remains to be done. waiting are the actions that the operator may still allow.
 func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 	r := x.newRunbook()
+	if list := r.forOwnEmptyDisk(); list != nil {
+		return list
+	}
 	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.Nodes.Stopped()...)
 	if len(r.Case.Seen.Brokers) == 1 && !r.Metadata.LoneCopy && !r.Metadata.Journal {
 		r.toStart = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.Nodes.IsProvedRunning)
@@ -121,6 +148,7 @@ func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 	case x.Done == nil && !offersOtherRepairs && r.restoreQuorum(): // only a plan file leads on to the start
 	case x.Online.Kept.WasTried && r.hasOnlyCopies():
 		r.exportLost()
+	case len(waiting) == 0 && len(r.judgement().HeldByMarker()) > 0 && r.holdForCluster():
 	case len(waiting) > 0 || x.WaitsToKeep:
 		x.askToApply(r, waiting)
 	case x.Done != nil && x.Done.Plan.Quorum != nil:
@@ -142,24 +170,29 @@ func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 		addTo(&first, steps.KeepStopped, "keep stopped", r.toStart, "Keep %s stopped for now.", r.nodes(r.toStart))
 		r.list = append(first, r.list...)
 	}
-	return r.withDecisions(Secured(afterLostFound(x.State, r.list), r.CommandConfig))
+	return r.withDecisions(r.secured(afterLostFound(x.State, r.list)))
 }
 
-// askToApply adds the command that applies the waiting actions. It confirms some only if no others are left, and by
-// their kinds, because the ids of the next plan may differ.
+// askToApply adds the command that applies the waiting actions. It confirms those that the operator has confirmed in this
+// plan, and others only if no more are left. It names their kinds, because the ids of the next plan may differ.
 func (x *InPlace) askToApply(r *runbook, waiting []*repair.Action) {
 	text := "Review the plan, and apply it."
-	flags := []string{"--yes"}
+	confirmed := lists.Filter(waiting, func(a *repair.Action) bool { return a.Confirmed })
 	if len(waiting) > 0 && !slices.ContainsFunc(waiting, (*repair.Action).Carried) {
-		var kinds []string
-		for _, a := range waiting {
-			kinds = append(kinds, string(a.Kind))
-		}
-		flags = append(flags, "--confirm", strings.Join(lists.Distinct(kinds), ","))
+		confirmed = waiting
 		text = "Review the " + words.Plural(len(waiting), "action that needs", "actions that need") + " confirmation. If you accept the consequences, run this."
 		if r.Case.Seen.WithoutMetadata && !r.Metadata.Journal && !r.hasAnswer() {
 			text += " If there are other replicas, give them to kafsck instead, because they may have the records."
 		}
+	}
+	var kinds []string
+	for _, a := range confirmed {
+		hasOtherOfKind := slices.ContainsFunc(waiting, func(b *repair.Action) bool { return b.Kind == a.Kind && b.Confirm && !slices.Contains(confirmed, b) })
+		kinds = append(kinds, words.If(hasOtherOfKind, a.ID, string(a.Kind)))
+	}
+	flags := []string{"--yes"}
+	if len(kinds) > 0 {
+		flags = append(flags, "--confirm", strings.Join(lists.Distinct(kinds), ","))
 	}
 	s := r.add(steps.Repair, "apply the plan", r.toStart, "%s", text)
 	s.Command = x.Repeat(flags...)

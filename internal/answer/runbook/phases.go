@@ -47,8 +47,8 @@ func stepsOfPhase(s State) steps.List {
 		return r.current()
 	case r.hasOnlyRenamedLogs():
 		return r.nameCopies()
-	case r.Metadata.OneDisk.IsEmpty && r.Verb == "" && r.Case.Unread+len(r.restart.Blocking) == 0:
-		return ForEmptyDisk(true, r.CommandConfig)
+	case r.Verb == "" && r.forOwnEmptyDisk() != nil:
+		return r.forOwnEmptyDisk()
 	case r.hasNoBroker():
 		return r.withDecisions(r.repairWithoutBroker())
 	case r.isIncident():
@@ -113,7 +113,7 @@ func (r *runbook) current() steps.List {
 	r.saveUnprovedFirst()
 	end := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.IsLater || s.Continues })
 	if end < 0 {
-		return r.withDecisions(Secured(r.list, r.CommandConfig))
+		return r.withDecisions(r.secured(r.list))
 	}
 	if r.list[end].IsLater {
 		r.offerToGoOn(end)
@@ -130,7 +130,7 @@ func (r *runbook) current() steps.List {
 		}
 		list = append(list, steps.Step{Kind: s.Kind, Brokers: s.Brokers, Title: s.Title, Text: words.Capital(s.Title) + ".", IsLater: true})
 	}
-	return r.withDecisions(Secured(list, r.CommandConfig))
+	return r.withDecisions(r.secured(list))
 }
 
 // offerToGoOn gives a request for files a way on for the operator who cannot get them. That way never leads to a start,

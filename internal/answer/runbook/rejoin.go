@@ -31,11 +31,11 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 	r.checkConditions(b, r.judgement().StartConditions()...)
 	r.offerComparison(b)
 	disks := r.formatNewDisks(r.toStart)
-	r.checkConditions(b, decision.Condition{Kind: decision.EndsKept})
+	r.keepBeforeStart(b)
 	r.refetchOwn(b)
 	r.offerRefetch(b)
 	r.refetchMetadata(b)
-	r.startThrottled(b, func() {
+	r.startFetching(b, func() {
 		r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
 	})
 	r.replaceVoters(disks)
@@ -46,11 +46,22 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 	}
 	s := r.add(steps.Inspect, "check the start", r.toStart, "Check whether the start truncated anything.")
 	s.GoOn("Add any folder of prestart --out.")
-	s.Command = OnPaths(r.ownDirs()...)("", "--quick")
+	s.Command = r.quickVerdictOn(r.ownDirs())
 	s.OnBroker = true
 	s.Task = new(task.Notice)
 	if moved := r.ownLogs(decision.Refetch); len(entriesOf(moved)) > 0 {
 		s.GoOn("If a moved partition does not get in sync, give kafsck the leader's log directory and ASIDE.")
+	}
+}
+
+// keepBeforeStart adds the keeping of the ends. If the leaders are known to have them, the start does not depend on its result.
+func (r *runbook) keepBeforeStart(b incident.BrokerRef) {
+	kept := decision.Condition{Kind: decision.EndsKept}
+	switch {
+	case r.judgement().Test(kept).Result != starts.Holds:
+		r.checkConditions(b, kept)
+	case !r.Online.Kept.WasTried && len(r.Case.Asked.Replicas) > 0:
+		r.addPrestart(b)
 	}
 }
 
@@ -68,7 +79,7 @@ func (r *runbook) offerComparison(b incident.BrokerRef) {
 	if logs := r.judgement().MayHaveMissedTombstones(r.NowMs); len(logs) > 0 {
 		s := r.add(steps.Inspect, "compare the compacted logs", nil, "If %s was down longer than delete.retention.ms, compare the leaders' files.", b.Label())
 		s.GoOn("Deleted keys of " + words.Few(starts.Names(ofUsersFirst(logs)), 1) + " can return. LEADERS are their bundles.")
-		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("")
+		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("", r.Lasting...)
 		s.Optional = true
 		s.Task = new(task.Notice)
 	}
@@ -87,7 +98,7 @@ func (r *runbook) isKnownDown(b incident.BrokerRef) bool {
 func (r *runbook) askForOwnMetadata() {
 	s := r.add(steps.AddInput, "add the metadata", r.toStart, "No input has __cluster_metadata-0, so add it to check the start.")
 	s.GoOn("METADATA is this node's metadata.log.dir, or a controller's bundle.")
-	s.Command = OnPaths(append(slices.Clone(r.Paths), "METADATA")...)("", Progress{Down: ids(r.toStart)}.Flags()...)
+	s.Command = r.goOn("", append(Progress{Down: ids(r.toStart)}.Flags(), "METADATA")...)
 	s.Continues = true
 	s.Instead = r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")
 }

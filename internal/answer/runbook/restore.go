@@ -234,7 +234,7 @@ func restoreCommand(file string) string {
 
 // restoreSteps returns the steps that send an export to the cluster.
 func restoreSteps(file string) (list steps.List) {
-	addTo(&list, steps.Restore, restoreTitle, nil, "Check what would be sent to the cluster. HOST:9092 is any broker.").Command = restoreCommand(file)
+	addTo(&list, steps.Restore, restoreTitle, nil, "Check what would be sent to the cluster.").Command = restoreCommand(file)
 	addTo(&list, steps.Restore, restoreTitle, nil, "Send the saved records again. They get new offsets.").Command = restoreCommand(file) + " --execute"
 	return share(list, &task.Restore{Path: file})
 }
@@ -242,7 +242,7 @@ func restoreSteps(file string) (list steps.List) {
 // folderSteps returns the steps that do all that an incident's folder leaves to do on the running cluster.
 func folderSteps(folder string) steps.List {
 	list := restoreSteps(folder)
-	list[0].Text = "See what is left to do on the cluster, and which applications must stop. HOST:9092 is any broker."
+	list[0].Text = "See what is left to do on the cluster, and which applications must stop."
 	list[1].Text = "Stop those applications. Then abort hanging transactions, reset groups, and send saved records at new offsets."
 	return list
 }

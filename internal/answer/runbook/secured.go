@@ -6,18 +6,36 @@ import (
 	"strings"
 
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
 
-// Secured adds the file of --command-config to the commands that connect to the cluster. Without that flag, the first
-// such step names it.
+// Secured adds the file of --command-config to the commands that connect to the cluster. The first such step
+// explains its placeholder, and names that flag if it was not given.
 func Secured(list steps.List, file string) steps.List {
 	takesFile := func(s steps.Step) bool { return strings.Contains(s.Command, kafkacmd.Connection) && !s.OnBroker }
-	if at := slices.IndexFunc(list, takesFile); at >= 0 && file == "" {
-		list[at].GoOn(kafkacmd.Hint)
+	if at := slices.IndexFunc(list, takesFile); at >= 0 {
+		list[at].GoOn(words.If(file == "", kafkacmd.Hint, kafkacmd.HostHint))
 	}
 	return withFile(list, file)
+}
+
+// secured is Secured with the address of this run, if it has one.
+func (c *Commands) secured(list steps.List) steps.List {
+	if c.Online.Address == "" {
+		return Secured(list, c.CommandConfig)
+	}
+	address := strings.NewReplacer(" "+kafkacmd.Broker, " "+visible.Word(c.Online.Address))
+	for s := range lists.Pointers(withFile(list, c.CommandConfig)) {
+		s.Command = address.Replace(s.Command)
+		for a := range lists.Pointers(s.Instead) {
+			a.Command = address.Replace(a.Command)
+		}
+	}
+	return list
 }
 
 func withFile(list steps.List, file string) steps.List {

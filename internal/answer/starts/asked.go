@@ -16,6 +16,16 @@ type Kept struct {
 	WasTried, IsComplete bool
 	// From has the first kept offset of each log.
 	From map[string]int64
+	// Command keeps the ends that this run has left out. It is "" if no command can.
+	Command string
+}
+
+// Suffices reports whether the start truncates nothing but what is kept, so that it needs no further end.
+func (k Kept) Suffices(a *verdict.Asked) bool {
+	return !slices.ContainsFunc(a.Replicas, func(x verdict.AskedReplica) bool {
+		isTruncated := x.From < x.End
+		return !x.Outcome.IsCompared() || (isTruncated && !k.Has(x))
+	})
 }
 
 // Has reports whether a file of kafsck prestart has all that the start truncates of a replica.
@@ -79,7 +89,7 @@ func (j *Judgement) Movable() []verdict.OwnLog {
 	if len(logs) == 0 || j.Test(j.ledElsewhere(logs)).Result != Holds {
 		return nil
 	}
-	return lists.Filter(logs, func(x verdict.OwnLog) bool { return fits[x.LogDir] })
+	return lists.Filter(logs, func(x verdict.OwnLog) bool { return x.StaysInPlace || fits[x.LogDir] })
 }
 
 // With returns the judgement on the same files and a newer answer.

@@ -25,12 +25,15 @@ func (j *Judgement) LogsOf(standing incident.Standing) []verdict.OwnLog {
 // StartConditions returns what the cluster has to show before a start on the route OneDisk, in the order in which to check it.
 // One disk cannot show what happened after its broker went down. EndsKept follows, and covers the rest.
 func (j *Judgement) StartConditions() []decision.Condition {
+	if j.isOfEmptyDisk {
+		return j.emptyDiskConditions()
+	}
 	voting := &j.facts.Metadata.OneDisk.Voting
 	list := []decision.Condition{{Kind: decision.BrokersRun}}
 	if !voting.IsNeeded() { // otherwise no leader has changed since this node went down
 		list = slices.Concat([]decision.Condition{j.partitionsLed()}, j.votersFollow(), j.anotherLeads(), j.lastCopySafe())
 	}
-	return slices.Concat(list, j.spaceFree())
+	return slices.Concat(list, j.markerSpared(), j.spaceFree())
 }
 
 // StopConditions returns what has to hold before the one broker among the inputs is stopped.
@@ -79,7 +82,7 @@ func (j *Judgement) anotherLeads() []decision.Condition {
 }
 
 func (j *Judgement) ledElsewhere(moved []verdict.OwnLog) decision.Condition {
-	return decision.Condition{Kind: decision.AnotherLeads, Partitions: Names(moved), OutsideELR: mayBeElected(moved) && !j.EmptiesMarker(moved)}
+	return decision.Condition{Kind: decision.AnotherLeads, Partitions: Names(moved), OutsideELR: j.facts.mayBeElected(moved...) && !j.EmptiesMarker(moved)}
 }
 
 // MayLackOldest returns the logs that have to be fetched again only if their oldest segments were deleted by hand.
@@ -98,18 +101,6 @@ func (j *Judgement) unmoved() []verdict.OwnLog {
 	return lists.Without(j.facts.Case.Restart.OwnLogs, func(x verdict.OwnLog) bool { return isMoved[x.Name] })
 }
 
-// EmptiesMarker reports whether .kafka_cleanshutdown has to be emptied when some logs are moved aside. The broker then leaves
-// the ELR of all its partitions (ReplicationControlManager.handleBrokerShutdown). So that is done only if it may be in the ELR
-// of a moved one, and if no other partition would then wait for another broker.
-func (j *Judgement) EmptiesMarker(moved []verdict.OwnLog) bool {
-	takesOffline := slices.ContainsFunc(j.LogsOf(incident.LastInSync), func(x verdict.OwnLog) bool { return x.HasCleanMarker && len(x.OtherELR) > 0 })
-	return mayBeElected(moved) && !takesOffline
-}
-
-func mayBeElected(logs []verdict.OwnLog) bool {
-	return slices.ContainsFunc(logs, func(x verdict.OwnLog) bool { return !x.IsUnelectable })
-}
-
 func (j *Judgement) lastCopySafe() []decision.Condition {
 	last := j.LogsOf(incident.LastInSync)
 	if len(last) == 0 {
@@ -122,22 +113,6 @@ func (j *Judgement) lastCopySafe() []decision.Condition {
 		}
 	}
 	return []decision.Condition{c}
-}
-
-// spaceFree has a condition for each log directory in which logs are fetched again.
-func (j *Judgement) spaceFree() (list []decision.Condition) {
-	var byDir lists.Groups[string, verdict.OwnLog]
-	for _, x := range j.Obstacles.Logs(decision.Refetch) {
-		byDir.Add(x.LogDir, x)
-	}
-	for dir, logs := range byDir.All {
-		c := decision.Condition{Kind: decision.SpaceFree, Partitions: Names(logs), LogDir: dir}
-		for _, x := range logs {
-			c.Bytes += x.Bytes
-		}
-		list = append(list, c)
-	}
-	return list
 }
 
 // MayHaveMissedTombstones returns the compacted logs whose leaders may have removed tombstones that this broker has never fetched.

@@ -12,6 +12,8 @@ import (
 type Judgement struct {
 	Obstacles Obstacles
 	facts     Facts
+	// isOfEmptyDisk is set by JudgeEmptyDisk.
+	isOfEmptyDisk bool
 }
 
 // Judge finds all obstacles to the start of any node.

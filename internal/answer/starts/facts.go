@@ -1,6 +1,8 @@
 package starts
 
 import (
+	"slices"
+
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -42,7 +44,13 @@ type Plan struct {
 	// name "" stands for the log directory.
 	pending, done map[string]bool
 	left          map[leftKey]leftFinding
+	// dropsMarker has the partitions whose pending repair empties or removes a clean shutdown marker.
+	dropsMarker []string
+	// moves has the partitions that it moves aside.
+	moves map[string]bool
 }
+
+const cleanMarker = ".kafka_cleanshutdown"
 
 type leftKey struct {
 	code      finding.Code
@@ -58,12 +66,18 @@ type leftFinding struct {
 
 // NewPlan indexes a plan. isApplied is set if its allowed actions have been carried out.
 func NewPlan(p *repair.Plan, isApplied bool) *Plan {
-	x := &Plan{IsApplied: isApplied, pending: map[string]bool{}, done: map[string]bool{}, left: map[leftKey]leftFinding{}}
+	x := &Plan{IsApplied: isApplied, pending: map[string]bool{}, done: map[string]bool{}, left: map[leftKey]leftFinding{}, moves: map[string]bool{}}
 	for a := range lists.Pointers(p.Actions) {
 		if isApplied && a.Carried() {
 			x.done[a.Partition] = true
 		} else {
 			x.pending[a.Partition] = true
+			if slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return e.File == cleanMarker }) {
+				x.dropsMarker = lists.AppendNew(x.dropsMarker, a.Partition)
+			}
+		}
+		if a.Kind == repair.Refetch {
+			x.moves[a.Partition] = true
 		}
 		if a.Kind == repair.Refetch && a.Partition == metalog.Dir { // the quorum cures these findings, so its conditions remain
 			for _, code := range a.Findings {

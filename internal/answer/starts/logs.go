@@ -21,8 +21,17 @@ func (f Facts) ofLog(log *verdict.OwnLog) Obstacle {
 	hasPeer := log.Standing <= incident.HasInSyncPeer
 	undecided, unrepaired := f.faultsOf(log)
 	// With the marker of a clean shutdown, the controller takes a short log for complete.
-	keepsGap := log.AtStart >= incident.KeepsHole || (log.EndsEarly() && log.HasCleanMarker)
-	needsRefetch := hasPeer && (log.IsMissing || keepsGap || (unrepaired != nil && f.IsOneDisk))
+	passesForComplete := log.EndsEarly() && log.HasCleanMarker
+	isOnlyShort := log.AtStart <= incident.FindsShort && len(log.Faults) == 0
+	if passesForComplete && isOnlyShort && f.isLedElsewhere(log) { // the marker matters only in the ISR or the ELR
+		passesForComplete = f.Metadata.OneDisk.RegistersAsClean && f.mayBeElected(*log)
+		o.Log = new(*log)
+		o.Log.StaysInPlace = true
+	}
+	keepsGap := log.AtStart >= incident.KeepsHole || passesForComplete
+	// A plan with a move no longer lists the findings that it could not repair.
+	hasNoRepair := f.IsOneDisk && (unrepaired != nil || (f.Plan != nil && f.Plan.moves[log.Name]))
+	needsRefetch := hasPeer && (log.IsMissing || keepsGap || hasNoRepair)
 	switch {
 	case log.NeedsComparison, log.IsMissing && !hasPeer:
 		o.Kind = decision.Comparison
@@ -43,6 +52,12 @@ func (f Facts) ofLog(log *verdict.OwnLog) Obstacle {
 		o.Finding = f.causeOfDrop(log)
 	}
 	return o
+}
+
+// isLedElsewhere reports whether the running cluster shows another broker as the leader of a log.
+func (f Facts) isLedElsewhere(log *verdict.OwnLog) bool {
+	s := f.Metadata.OneDisk.Survey
+	return s != nil && s.IsLedElsewhere(log.Name)
 }
 
 // faultsOf returns the first finding of a log that needs a decision, and the worst that needs a repair and gets none. Either may be nil.

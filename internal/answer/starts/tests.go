@@ -30,7 +30,7 @@ type Test struct {
 	// Against are the partitions, and Missing the nodes, because of which it fails.
 	Against []string
 	Missing []int32
-	// Needed and Free are the bytes of SpaceFree.
+	// Needed and Free are the bytes of SpaceFree. Needed includes a margin.
 	Needed, Free int64
 }
 
@@ -56,7 +56,7 @@ func (t *Test) leaveOpenIf(isUnknown bool) {
 type tester struct {
 	*restorecall.Survey
 	*Judgement
-	// isHidden has the logs on the disk that the cluster does not show, or shows with another topic id.
+	// isHidden has the logs on the disk that the cluster does not show, or that it sets aside for their topic id.
 	isHidden map[string]bool
 }
 
@@ -69,7 +69,9 @@ func (j *Judgement) Test(c decision.Condition) Test {
 	}
 	x := &tester{Survey: j.facts.Metadata.OneDisk.Survey, Judgement: j, isHidden: map[string]bool{}}
 	for _, r := range j.facts.Case.Asked.With(incident.AskedNotShown, incident.AskedOtherTopic) {
-		x.isHidden[r.Name] = true
+		if r.State == nil {
+			x.isHidden[r.Name] = true
+		}
 	}
 	switch c.Kind {
 	case decision.PartitionsLed:
@@ -87,7 +89,12 @@ func (j *Judgement) Test(c decision.Condition) Test {
 	case decision.OthersInSync:
 		x.othersInSync(&t)
 	case decision.EndsKept:
-		t.leaveOpenIf(!j.facts.Kept.IsComplete)
+		t.leaveOpenIf(!j.facts.Kept.IsComplete && !j.facts.Kept.Suffices(&j.facts.Case.Asked))
+	case decision.MarkerSpared:
+		t.Against, t.Missing = j.NeedMarker()
+		if len(t.Against) > 0 {
+			t.Result = Fails
+		}
 	default:
 		t.Result = Untested
 	}
@@ -104,7 +111,14 @@ func (x *tester) state(name string) *restorecall.Partition {
 
 func (x *tester) isSelf(id int32) bool { return id == x.Broker }
 
+func (x *tester) isAssigned(p *restorecall.Partition) bool {
+	return x.Broker == restorecall.AnyStopped || slices.Contains(p.Replicas, x.Broker)
+}
+
 func (x *tester) lacksTopics() bool {
+	if x.isOfEmptyDisk {
+		return x.MayHideTopics
+	}
 	isHidden := func(log verdict.OwnLog) bool { return x.state(log.Name) == nil }
 	return len(x.isHidden) > 0 || slices.ContainsFunc(x.facts.Metadata.OneDisk.Missing, isHidden)
 }
@@ -122,14 +136,23 @@ func (x *tester) partitionsLed(t *Test) {
 	}
 	for _, name := range lists.SortedKeys(x.Partitions) {
 		p := x.Partitions[name]
-		isOnlyReplica := slices.Equal(p.Replicas, []int32{x.Broker})
-		if !x.IsUp(p.Leader) && !isExcepted[name] && !isOnlyReplica {
+		hasOtherReplica := x.isAssigned(p) && len(p.Replicas) > 1
+		isServed := x.IsUp(p.Leader) || x.awaitsOnlyQuorum(p)
+		passesForInSync := x.isOfEmptyDisk && len(lists.Without(p.ISR, x.IsUp)) > 0
+		if hasOtherReplica && !isExcepted[name] && (!isServed || passesForInSync) {
 			t.failFor(name)
 		}
 	}
-	for _, name := range x.Leaderless {
-		t.failFor(name)
-	}
+}
+
+// awaitsOnlyQuorum reports whether a partition gets a running in-sync leader once this node is back. Its leader is then another
+// voter that has crashed, and only this one's vote lets the quorum notice that.
+func (x *tester) awaitsOnlyQuorum(p *restorecall.Partition) bool {
+	voting := &x.facts.Metadata.OneDisk.Voting
+	running := lists.Without(voting.Others, func(id int32) bool { return slices.Contains(x.Silent, id) })
+	isNeeded := voting.IsVoter && x.Quorum == nil && 2*len(running) <= len(voting.Others)+1
+	hasSuccessor := slices.ContainsFunc(p.ISR, x.IsUp) && !slices.Contains(p.ISR, x.Broker)
+	return isNeeded && hasSuccessor && slices.Contains(voting.Others, p.Leader)
 }
 
 func (x *tester) brokersRun(t *Test) {
@@ -161,10 +184,10 @@ func (x *tester) anotherLeads(t *Test) {
 			t.leaveOpenIf(true)
 		case !x.IsUp(p.Leader), p.Leader == x.Broker, slices.Contains(p.ISR, x.Broker):
 			t.failFor(name)
-		case t.OutsideELR && slices.Contains(p.ELR, x.Broker):
+		case t.OutsideELR && (p.IsELRUnknown || slices.Contains(p.ELR, x.Broker)):
 			t.failFor(name)
 		default:
-			t.leaveOpenIf(p.Log == nil || (t.OutsideELR && p.IsELRUnknown))
+			t.leaveOpenIf(p.Log == nil)
 		}
 	}
 }
@@ -175,26 +198,6 @@ func (x *tester) lastCopySafe(t *Test) {
 	for _, name := range t.Partitions {
 		p := x.state(name)
 		t.leaveOpenIf(p == nil || p.Leader >= 0)
-	}
-}
-
-func (x *tester) spaceFree(t *Test) {
-	free, isKnown := x.facts.Metadata.OneDisk.Free[t.LogDir]
-	t.Free = free
-	if x.facts.MovesToOtherDisk {
-		t.Free += t.Bytes
-	}
-	for _, name := range t.Partitions {
-		bytes := x.LeadersBytes(name)
-		t.leaveOpenIf(bytes == nil)
-		if bytes != nil {
-			t.Needed += *bytes
-		}
-	}
-	t.leaveOpenIf(!isKnown)
-	if isKnown && t.Needed > t.Free {
-		t.Result = Fails
-		t.Against = t.Partitions
 	}
 }
 
@@ -210,7 +213,7 @@ func (x *tester) othersInSync(t *Test) {
 
 // AreLedElsewhere tests AnotherLeads for logs that cannot be judged, and VotersFollow if the metadata log is among them.
 func AreLedElsewhere(s *restorecall.Survey, logs []string) bool {
-	x := &tester{Survey: s, Judgement: &Judgement{facts: Facts{Case: new(verdict.Case)}}}
+	x := &tester{Survey: s, Judgement: &Judgement{facts: Facts{Case: new(verdict.Case), Metadata: new(verdict.Metadata)}}}
 	t := Test{Condition: decision.Condition{Kind: decision.VotersFollow}}
 	if slices.Contains(logs, metalog.Dir) {
 		x.voters(&t)

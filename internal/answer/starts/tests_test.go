@@ -13,7 +13,6 @@ func TestConditionsAgainstTheAnswer(t *testing.T) {
 	own := []string{"a-0"}
 	led := condition{Kind: decision.PartitionsLed}
 	another := condition{Kind: decision.AnotherLeads, Partitions: own, OutsideELR: true}
-	space := condition{Kind: decision.SpaceFree, Partitions: own, LogDir: "data"}
 	for _, c := range []struct {
 		rule string
 		condition
@@ -23,7 +22,8 @@ func TestConditionsAgainstTheAnswer(t *testing.T) {
 	}{
 		{"every partition has a leader", led, `{}`, `{}`, Holds},
 		{"a silent leader is none", led, `{"Silent":[1]}`, `{}`, Fails},
-		{"other brokers' partitions count", led, `{"Leaderless":["b-0"]}`, `{}`, Fails},
+		{"a start cannot change other brokers' partitions", led, `{"Leaderless":["b-0"]}`, `{}`, Holds},
+		{"nor one that is no longer assigned to it", led, `{}`, `{"Leader":-1,"Replicas":[1,3]}`, Holds},
 		{"only this broker can lead its only replica", led, `{}`, `{"Leader":-1,"Replicas":[2]}`, Holds},
 		{"or what it was the last to have", condition{Kind: decision.PartitionsLed, Partitions: own}, `{}`, `{"Leader":-1}`, Holds},
 		{"without a quorum, the leaders are outdated", condition{Kind: decision.PartitionsLed, Nodes: []int32{3}}, `{"Brokers":[1,2]}`, `{}`, Untested},
@@ -31,16 +31,12 @@ func TestConditionsAgainstTheAnswer(t *testing.T) {
 		{"another broker leads", another, `{}`, `{}`, Holds},
 		{"this one is still in the ISR", another, `{}`, `{"ISR":[1,2]}`, Fails},
 		{"or in the ELR", another, `{}`, `{"ELR":[2]}`, Fails},
-		{"an unknown ELR is no pass", another, `{}`, `{"IsELRUnknown":true}`, Untested},
+		{"an unknown ELR is no pass", another, `{}`, `{"IsELRUnknown":true}`, Fails},
 		{"neither is a leader without a log", another, `{}`, `{"Log":null}`, Untested},
 		{"nor a missing topic", another, `{"Partitions":{"a-0":null}}`, `{}`, Untested},
 
 		{"the last copy waits for this broker", condition{Kind: decision.LastCopySafe, Partitions: own}, `{}`, `{"Leader":-1}`, Holds},
 		{"another leader needs the export", condition{Kind: decision.LastCopySafe, Partitions: own}, `{}`, `{}`, Untested},
-
-		{"the leader's log fits", space, `{}`, `{}`, Holds},
-		{"it is too large", space, `{}`, `{"Log":{"Bytes":101}}`, Fails},
-		{"its size is hidden", space, `{}`, `{"Log":{"Bytes":null}}`, Untested},
 
 		{"all other voters follow", condition{Kind: decision.VotersFollow}, `{}`, `{}`, Holds},
 		{"one lags", condition{Kind: decision.VotersFollow}, `{"Quorum":{"Following":[1]}}`, `{}`, Fails},
@@ -63,7 +59,6 @@ func TestConditionsAgainstTheAnswer(t *testing.T) {
 		f := oneDisk()
 		f.Case.Seen.Absent = []int32{1, 3}
 		f.Metadata.OneDisk.Survey = s
-		f.Metadata.OneDisk.Free = map[string]int64{"data": 100}
 		if got := new(Judge(f)).Test(c.condition).Result; got != c.want {
 			t.Errorf("%s: got %d, want %d", c.rule, got, c.want)
 		}

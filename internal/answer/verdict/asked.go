@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/logdir"
@@ -18,7 +19,9 @@ type Asked struct {
 	IsLocked, HasOtherDisks bool
 	// NotOnDisk are the partitions that the cluster assigns to the broker, and that have no directory among the inputs.
 	NotOnDisk []string
-	Replicas  []AskedReplica
+	// Offline are the partitions of a running broker that lie in a log directory which it has taken offline.
+	Offline  []string
+	Replicas []AskedReplica
 }
 
 // AskedReplica is the comparison of one replica.
@@ -27,17 +30,27 @@ type AskedReplica struct {
 	*incident.Asked
 }
 
+// askedOf returns the part of the answer that needs no partition.
+func askedOf(cl *incident.Cluster) (a Asked) {
+	s := cl.Survey
+	b := cl.Broker(s.Broker)
+	a.Survey = s
+	a.Broker = cl.BrokerRefs[b]
+	a.IsLocked = slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live })
+	a.HasOtherDisks = incident.HasOtherDisks(cl, b)
+	a.NotOnDisk = notOnDisk(s, b)
+	if a.IsLocked && s.IsUp(b.ID) {
+		a.Offline = lists.Filter(lists.SortedKeys(s.Partitions), func(name string) bool { return slices.Contains(s.Partitions[name].Offline, b.ID) })
+	}
+	return a
+}
+
 func (a *Asked) add(p *incident.Partition) {
 	if p.Asked == nil {
 		return
 	}
-	if cl := p.Cluster; a.Survey == nil {
-		b := cl.Broker(cl.Survey.Broker)
-		a.Survey = cl.Survey
-		a.Broker = cl.BrokerRefs[b]
-		a.IsLocked = slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live })
-		a.HasOtherDisks = incident.HasOtherDisks(cl, b)
-		a.NotOnDisk = notOnDisk(cl.Survey, b)
+	if a.Survey == nil {
+		*a = askedOf(p.Cluster)
 	}
 	a.Replicas = append(a.Replicas, AskedReplica{p.Name, p.Asked})
 }
@@ -74,12 +87,23 @@ func (a *Asked) IsInSync() bool {
 	if !a.IsLocked || a.HasOtherDisks {
 		return false
 	}
-	return len(a.With(incident.AskedSynced)) == len(a.Replicas) && len(a.Replicas) == len(a.Survey.Partitions)
+	return len(a.With(incident.AskedSynced, incident.AskedUnassigned)) == len(a.Replicas) && len(a.Replicas) == len(a.Survey.Partitions)
+}
+
+// Throttled returns the topics that throttle the broker as a follower, each with the names of those settings.
+func (a *Asked) Throttled() map[string][]string {
+	topics := map[string][]string{}
+	for name, p := range a.Survey.Partitions {
+		if p.Settings != nil && len(p.Settings.Throttles) > 0 {
+			topics[parse.Topic(name)] = p.Settings.Throttles
+		}
+	}
+	return topics
 }
 
 // status returns what the answer adds to the exit code.
 func (a *Asked) status() Status {
-	return StatusOf(len(a.With(incident.AskedFollowerLonger)) > 0, a.isIncomplete())
+	return StatusOf(len(a.With(incident.AskedFollowerLonger))+len(a.Offline) > 0, a.isIncomplete())
 }
 
 // isIncomplete reports whether the answer leaves a question open.
@@ -106,7 +130,9 @@ func hasRunIn(d *logdir.LogDir, times copywindow.FileTimes, stoppedMs int64) boo
 	if createdMs == 0 || stoppedMs > 0 {
 		return createdMs > 0 && stoppedMs > createdMs
 	}
-	return slices.ContainsFunc([]*logdir.CheckpointFile{d.HighWatermarks, d.RecoveryPoints}, func(c *logdir.CheckpointFile) bool {
-		return c != nil && times.Of(c.File).UnixMilli() > createdMs+checkpointMs
+	// A slow copy leaves late checkpoints too, but no record from between its beginning and its end.
+	writtenMs := copywindow.NewestRecordMs(d)
+	return writtenMs > createdMs && slices.ContainsFunc([]*logdir.CheckpointFile{d.HighWatermarks, d.RecoveryPoints}, func(c *logdir.CheckpointFile) bool {
+		return c != nil && times.Of(c.File).UnixMilli() > max(createdMs+checkpointMs, writtenMs-checkpointMs)
 	})
 }

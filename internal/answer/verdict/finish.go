@@ -15,15 +15,26 @@ import (
 type Inputs struct {
 	Coverage Coverage
 	Disks    Disks
+	// Asked has no replicas yet. No shard asks the cluster.
+	Asked Asked `json:"-" cbor:"-"`
 }
 
 // InputsOf determines the Inputs from the directory listing.
-func InputsOf(inc *incident.Incident) Inputs { return Inputs{CoverageOf(inc), DisksOf(inc)} }
+func InputsOf(inc *incident.Incident) Inputs {
+	in := Inputs{Coverage: CoverageOf(inc), Disks: DisksOf(inc)}
+	if len(inc.Clusters) == 1 && inc.Clusters[0].Survey != nil {
+		in.Asked = askedOf(inc.Clusters[0])
+		// The answer is about this broker, even if it has no partition.
+		in.Coverage.History = nil
+		in.Coverage.Seen.Brokers = []incident.BrokerRef{in.Asked.Broker}
+	}
+	return in
+}
 
 // Open creates a Case that has no partitions yet. The inputs decide q.OneBroker, unless only the losses are asked for.
 func Open(in Inputs, q Question) *Case {
 	q.OneBroker = in.Coverage.HasOneBroker && !q.LossOnly
-	return &Case{Question: q, Coverage: in.Coverage, Disks: in.Disks}
+	return &Case{Question: q, Coverage: in.Coverage, Disks: in.Disks, Asked: in.Asked}
 }
 
 // Ending is what a run knows only after its last partition.

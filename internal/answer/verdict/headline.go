@@ -201,6 +201,8 @@ func (c *Case) allClear() string {
 	case c.History != nil:
 		return "cluster metadata only: " + words.Count(c.History.UncleanElections, "unclean election", "unclean elections") + ", " +
 			words.Count(c.History.Leaderless, "partition", "partitions") + " without a leader. No records were checked"
+	case c.Asked.Survey != nil:
+		text = intact + " on " + c.Asked.Broker.Label()
 	case c.LacksReplicas() && len(s.Absent) > 0:
 		text = "one broker of " + words.Comma(len(s.Absent)+1) + ": " + intact + " on it, but a loss shows only beside the other replicas"
 	case c.LacksReplicas():

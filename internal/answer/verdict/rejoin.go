@@ -23,6 +23,8 @@ type OwnLog struct {
 	incident.OwnLog
 	// IsMissing is set if its directory is gone.
 	IsMissing bool
+	// StaysInPlace is set if it is only short, and its start fetches the rest once the broker cannot be elected.
+	StaysInPlace bool
 }
 
 // EndsEarly reports whether the log has lost its end. The shards of earlier releases have only AtStart.
@@ -41,13 +43,16 @@ type OneDisk struct {
 	IsEntire bool
 	// IsEmpty is set if the directories are formatted, and have nothing else.
 	IsEmpty bool
-	// Free has the free bytes of each directory in Own. User is the owner of the files as UID:GID, or "".
-	Free map[string]int64
-	User string
+	// Free has the free bytes of each directory in Own, and Device its file system. User is the owner of the files as UID:GID, or "".
+	Free   map[string]int64
+	Device map[string]uint64 `json:"-" cbor:"-"`
+	User   string
 	// HasCleanMarker is set if the broker has shut down cleanly. StoppedMs is when its metadata end, or 0.
 	HasCleanMarker bool
 	StoppedMs      int64
-	Voting         Voting
+	// RegistersAsClean is set if every marker has the broker's epoch, so that its start leaves it in the ELR.
+	RegistersAsClean bool `json:"-" cbor:"-"`
+	Voting           Voting
 	// Survey is nil unless the running cluster has answered.
 	Survey *restorecall.Survey `json:"-" cbor:"-"`
 
@@ -84,6 +89,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	if log := cl.Disks[b].Metadata; log != nil {
 		x.StoppedMs = max(log.EndTimeMs, 0)
 	}
+	x.RegistersAsClean = !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdownAs == nil || !d.CleanShutdownAs.HasBrokerEpoch })
 	x.User = userOf(b)
 	x.Survey = cl.Survey
 	if x.IsPartial {
@@ -103,6 +109,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	}
 	x.Own = map[string]string{}
 	x.Free = map[string]int64{}
+	x.Device = map[string]uint64{}
 	for _, d := range b.Dirs {
 		// A lock file that was copied without its time is newer than what the broker wrote after it.
 		created := d.UnlockedSinceMs()
@@ -113,6 +120,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 			x.Own[d.Path] = d.HostPath
 			if d.Space != nil {
 				x.Free[d.Path] = d.Space.Free
+				x.Device[d.Path] = d.Space.Device
 			}
 		}
 	}
@@ -176,6 +184,13 @@ func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts, differenc
 		r.OwnLogs = append(r.OwnLogs, OwnLog{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, OwnLog: x})
 	}
 	r.FailedReads += len(p.Errors)
+	for _, x := range p.FailingLeftovers {
+		if check.Planned(&x) {
+			r.NodeFaults = append(slices.Clip(r.NodeFaults), x)
+		} else {
+			r.Blocking = append(slices.Clip(r.Blocking), x)
+		}
+	}
 	r.Unexamined = r.Unexamined || (!f.HasOwnLogs && len(p.Live()) > 0)
 	for x := range lists.Pointers(p.Findings) {
 		isOfOwnLog := slices.ContainsFunc(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker.Name == x.At.Broker })

@@ -5,7 +5,7 @@ type ConditionKind string
 
 // The conditions of a start.
 const (
-	// PartitionsLed holds if every partition has a leader, apart from Partitions and those that Except describes. Nodes
+	// PartitionsLed holds if every partition of the broker has a leader, apart from Partitions and those that Except describes. Nodes
 	// are the voters that were down too, if no quorum exists without one of them or this node.
 	PartitionsLed ConditionKind = "partitions-led"
 	// BrokersRun holds if the other brokers answer. It replaces PartitionsLed if no quorum exists without this node.
@@ -16,7 +16,10 @@ const (
 	AnotherLeads ConditionKind = "another-leads"
 	// LastCopySafe holds if no other broker leads Partitions, or if their records are exported. They wait for Nodes too.
 	LastCopySafe ConditionKind = "last-copy-safe"
-	// SpaceFree holds if LogDir has room for the leaders' logs of Partitions, which take at least Bytes.
+	// MarkerSpared holds if a repair may empty or remove the clean shutdown marker, because no partition then waits for a stopped broker.
+	MarkerSpared ConditionKind = "marker-spared"
+	// SpaceFree holds if LogDir has room for all that the start fetches. That includes the leaders' logs of Partitions, which
+	// take at least Bytes.
 	SpaceFree ConditionKind = "space-free"
 	// EndsKept holds if kafsck prestart has kept all records that the start can truncate.
 	EndsKept ConditionKind = "ends-kept"

@@ -61,6 +61,12 @@ func (s *Survey) IsUp(id int32) bool {
 	return slices.Contains(s.Brokers, id) && !slices.Contains(s.Silent, id)
 }
 
+// IsLedElsewhere reports whether another broker leads a partition, and has described its log.
+func (s *Survey) IsLedElsewhere(partition string) bool {
+	p := s.Partitions[partition]
+	return p != nil && p.Log != nil && p.Leader != s.Broker
+}
+
 // LeadersBytes returns the size of a partition on its leader, or nil if that is not known.
 func (s *Survey) LeadersBytes(partition string) *int64 {
 	if p := s.Partitions[partition]; p != nil && p.Log != nil {

@@ -102,6 +102,25 @@ func takeSample(n Node) sample {
 	return s
 }
 
+// NewestRecordMs returns the latest timestamp at the ends of the logs that a log directory has written last, or 0.
+func NewestRecordMs(d *logdir.LogDir) (ms int64) {
+	written := slices.DeleteFunc(slices.Clone(d.Partitions), func(p *logdir.Partition) bool {
+		return p.State != logdir.Live || p.ActiveLog() == nil || p.ActiveLog().Size == 0
+	})
+	slices.SortFunc(written, func(a, b *logdir.Partition) int { return b.ActiveLog().ModTime.Compare(a.ActiveLog().ModTime) })
+	for _, p := range written[:min(len(written), newestSize)] {
+		t := tail{dir: p.Listed()}
+		t.segment = lastSegment(t.dir)
+		if t.segment == nil {
+			continue
+		}
+		if end, ok, err := t.read(); ok && err == nil {
+			ms = max(ms, end.TimeMs)
+		}
+	}
+	return ms
+}
+
 func (t *tail) read() (replica.Tail, bool, error) {
 	if t.dir.Collected == nil {
 		return replica.ReadTail(t.segment, MaxTailBytes)

@@ -52,6 +52,8 @@ type RepairPlan struct {
 	InPlace bool
 	// KeepsEnds is set if that command also keeps the ends of the logs.
 	KeepsEnds bool
+	// Fetched are the partitions that get no repair from it, because the broker fetches their records.
+	Fetched []string
 	// ShowsCheckpoints is set for a dry run. It shows the entries of each repaired checkpoint, even beside a summary.
 	ShowsCheckpoints bool
 
@@ -218,6 +220,12 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		switch {
 		case t.Skipped:
 			head = "every action was left out with --skip"
+		case t.Scope.Metadata.OneDisk.IsEmpty && len(p.Left) == 0:
+			label = "NO REPAIR  "
+			head = "the disk is formatted, but has no partitions"
+		case len(t.Fetched) > 0 && len(p.Left) == 0:
+			label = "NO REPAIR  "
+			head = "the broker has to fetch the records of " + words.Few(t.Fetched, 3) + " from another replica"
 		case len(p.Left) == 0 && t.Scope.Wait().Doubts():
 			label, head = "NOT KNOWN  ", "no repair can be planned from these inputs, but a missing disk may change that"
 		case t.Scope.Metadata.Quorum.Outage != nil && !t.Scope.Metadata.Quorum.Outage.NoCopy:

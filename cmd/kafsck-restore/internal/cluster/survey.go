@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
-	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +14,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/metalog"
+	"kafsck/internal/base/words"
 	"kafsck/internal/formats/restorecall"
 )
 
@@ -147,7 +148,8 @@ func (s *survey) readMetadata(ctx context.Context) error {
 	s.Addresses = map[int32]string{}
 	for _, b := range metadata.Brokers {
 		if !s.IsUp(b.NodeID) {
-			s.Addresses[b.NodeID] = net.JoinHostPort(b.Host, fmt.Sprint(b.Port))
+			host := words.If(strings.Contains(b.Host, ":"), "["+b.Host+"]", b.Host)
+			s.Addresses[b.NodeID] = fmt.Sprintf("%s:%d", host, b.Port)
 		}
 	}
 	s.isShown = map[string]bool{}
