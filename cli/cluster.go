@@ -138,6 +138,8 @@ func questionAbout(cl *incident.Cluster, b *logdir.Broker) *restorecall.Question
 		for _, p := range d.Partitions {
 			if p.State == logdir.Live {
 				q.Starts[p.Name()] = firstBase(p)
+			} else if _, isListed := q.Starts[p.Name()]; !isListed {
+				q.Starts[p.Name()] = 0
 			}
 		}
 	}

@@ -101,7 +101,7 @@ func TestVerdictTestsTheConditionsOfTheStart(t *testing.T) {
 		says   []string
 	}{
 		{"all hold", func(*askedBroker) {}, 0, []string{"^OK", "but no batches", "kafsck prestart", start, "!" + byEye}},
-		{"the tail of a failover", func(b *askedBroker) { b.forkAt(864) }, 0, []string{"^OK", "truncates orders-1 .offsets 864–865", start}},
+		{"the tail of a failover", func(b *askedBroker) { b.forkAt(864) }, 0, []string{"^OK", "truncates 2 records .* orders-1 .offsets 864–865", start}},
 		{"a hidden topic", func(b *askedBroker) { delete(b.Partitions, "orders-1") }, 2, []string{"may not see it", byEye, start}},
 		{"another broker's partition without a leader", func(b *askedBroker) { b.Leaderless = []string{"other-0"} }, 0, []string{"^OK", "No leader answers for other-0", start}},
 		{"a leader that cannot be reached", func(b *askedBroker) {

@@ -66,6 +66,12 @@ func (l Log) Written() Log {
 	return l
 }
 
+// Extended returns the log with each epoch reaching up to the next one, as it does in Kafka's truncation.
+func (l Log) Extended() Log {
+	l.Batches = slices.DeleteFunc(slices.Clone(l.extents()), func(r Range) bool { return r.From >= r.To })
+	return l
+}
+
 // extents returns the offsets of each epoch. Only a checkpoint shows where an epoch ended whose last batches are gone.
 func (l Log) extents() (extents Lineage) {
 	if len(l.Checkpoint) == 0 {

@@ -61,6 +61,9 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 		c.Log.SetDenseFrom(p.ExtentOf(c).DenseFrom())
 	}
 	crash.Find(in, p)
+	if ready && opt.Compare {
+		asked.Rule(opt, p)
+	}
 	return p, ready
 }
 
@@ -116,7 +119,8 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		findings.ReportComparison(p)
 		findings.ReportMissed(p)
 	}
-	succeeded(p, asked.Compare(opt, p, losses))
+	asked.Report(opt, p)
+	loss.NoteAtRisk(p)
 }
 
 // CompareReplicas sets the Divergences of a partition that was judged without Options.Compare. The error is a failed read.
@@ -161,7 +165,8 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *lo
 // lacksLeader reports whether the log of the partition's leader may not be among the inputs.
 func lacksLeader(p *Partition) bool {
 	r := &p.Ruling
-	return !r.Judged || r.LeaderCopy == nil || (r.Guess && len(p.Live()) == 1)
+	isAbsent := r.LeaderCopy == nil && r.Outline == nil
+	return !r.Judged || isAbsent || (r.Guess && len(p.Live()) == 1)
 }
 
 // reportTruncated compares each replica with what kafsck prestart has kept of it, where no leader's log can say what is lost.

@@ -22,6 +22,10 @@ type PrestartOrigin struct {
 	Path string
 	// Bundle is that file. It is nil if only a bundle of kafsck collect describes it.
 	Bundle *bundle.Bundle
+	// IsMoved is set for an entire log that kafsck repair has moved aside. Path is then its folder, and Bundle is nil.
+	IsMoved bool
+	// IsAside is set if that folder is on another disk, outside the backup.
+	IsAside bool
 }
 
 // Checkpoint describes the source of the high watermark. The result cannot be opened.
@@ -88,13 +92,17 @@ func (d *discovery) attachPrestartFiles() {
 				d.addEnd(p, &PrestartOrigin{LogEnd: l, Path: joinShown(p.LogDir.Path, l.File)}, archive.Empty)
 			}
 		}
-		// The logs give the order, because the clock is often wrong when a machine has just booted.
-		slices.SortStableFunc(p.Prestart, func(a, b *Partition) int {
-			return cmp.Or(cmp.Compare(a.Origin.Last.Epoch, b.Origin.Last.Epoch), cmp.Compare(a.Origin.Last.End, b.Origin.Last.End))
-		})
+		sortEnds(p)
 	}
 	d.noteShortEnds()
 	d.noteUnreadEnds()
+}
+
+// sortEnds goes by the logs, because the clock is often wrong when a machine has just booted.
+func sortEnds(p *Partition) {
+	slices.SortStableFunc(p.Prestart, func(a, b *Partition) int {
+		return cmp.Or(cmp.Compare(a.Origin.Last.Epoch, b.Origin.Last.Epoch), cmp.Compare(a.Origin.Last.End, b.Origin.Last.End))
+	})
 }
 
 func (d *LogDir) addCollectedPrestartFiles() {
@@ -245,7 +253,7 @@ func (p *Partition) PrestartFrom(segment int, position, base int64) *Partition {
 	first.fsys = content
 
 	end := *p
-	end.Origin = &PrestartOrigin{LogEnd: kept, Path: p.Origin.Path, Bundle: p.Origin.Bundle}
+	end.Origin = &PrestartOrigin{LogEnd: kept, Path: p.Origin.Path, Bundle: p.Origin.Bundle, IsMoved: p.Origin.IsMoved}
 	end.files = slices.Concat([]*File{&first}, p.files[segment+1:])
 	end.Segments = slices.Concat([]*Segment{{BaseOffset: base, Log: &first}}, p.Segments[segment+1:])
 	return &end

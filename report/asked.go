@@ -15,6 +15,12 @@ type comparisonLine struct {
 	Behind        int64  `json:"behind,omitempty"`
 }
 
+type backupLine struct {
+	Type  string `json:"type"`
+	Path  string `json:"path"`
+	Bytes int64  `json:"bytes"`
+}
+
 // comparisons writes what the running cluster has shown about each replica.
 func (j *JSON) comparisons(a *verdict.Asked) {
 	for _, x := range a.Replicas {
@@ -26,5 +32,8 @@ func (j *JSON) comparisons(a *verdict.Asked) {
 			l.TruncatesFrom = &x.From
 		}
 		j.Line(l)
+	}
+	for _, e := range a.Backups {
+		j.Line(backupLine{Type: "backup", Path: e.Path, Bytes: e.Bytes})
 	}
 }

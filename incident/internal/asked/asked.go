@@ -1,5 +1,5 @@
-// Package asked compares the replicas of one broker with what the running cluster says about their partitions. It has only the
-// epochs and offsets of the other replicas, and none of their batches.
+// Package asked takes the leader of a partition from the running cluster, and relates the one replica among the inputs to it. It
+// has only the epochs and offsets of the other replicas, and none of their batches. Package loss judges the records.
 package asked
 
 import (
@@ -9,10 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/epoch"
 	"kafsck/finding"
-	"kafsck/incident/internal/known"
-	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/predict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
@@ -21,36 +18,68 @@ import (
 // comparison is one replica, and the state of its partition.
 type comparison struct {
 	*model.Asked
-	opt    *model.Options
-	p      *model.Partition
-	own    *model.Copy
-	losses *loss.Finder
+	opt *model.Options
+	p   *model.Partition
+	own *model.Copy
 }
 
-// Compare sets p.Asked, and adds what the answer proves to the results of the earlier stages. The error is a failed read.
-func Compare(opt *model.Options, p *model.Partition, losses *loss.Finder) error {
+// Rule sets p.Asked. If a leader has answered, that replaces the ruling, which the broker's own metadata may have outlived.
+func Rule(opt *model.Options, p *model.Partition) {
 	live := p.ReadableLive()
-	if p.Cluster.Survey == nil || len(live) != 1 || p.Ruling.Removed {
-		return nil
+	if p.Cluster.Survey == nil || p.Ruling.Removed {
+		return
 	}
-	end := live[0].Log.LogEndOffset
-	p.Asked = &model.Asked{State: model.SurveyOf(p), From: end, End: end, Epoch: -1, LogDir: live[0].Log.Partition.LogDir.Path, Bytes: live[0].Log.Bytes}
-	c := &comparison{Asked: p.Asked, opt: opt, p: p, own: live[0], losses: losses}
+	state := model.SurveyOf(p)
+	hasLeader := state != nil && state.Log != nil && !model.IsOtherTopic(p, state)
+	if len(p.Live()) == 0 && hasLeader { // the broker has only set files aside, as after a reassignment
+		follow(p, state, nil)
+		p.Ruling.Outline = outlineOf(p, state, nil, 0)
+	}
+	if len(live) != 1 {
+		return
+	}
+	own := live[0]
+	end := own.Log.LogEndOffset
+	p.Asked = &model.Asked{State: state, From: end, End: end, Epoch: -1, LogDir: own.Log.Partition.LogDir.Path, Bytes: own.Log.Bytes}
+	c := &comparison{Asked: p.Asked, opt: opt, p: p, own: own}
 	c.Outcome = c.outcome()
-	if c.Outcome == model.AskedOtherTopic {
-		c.reportOtherTopic()
+	switch {
+	case c.Outcome == model.AskedOtherTopic && !c.neverFetches():
+		c.State = nil
+	case !hasLeader, c.Outcome == model.AskedUnrelated:
+	case own.Broker.Is(state.Leader):
+		follow(p, state, own)
+	default:
+		follow(p, state, nil)
+		p.Ruling.Outline = outlineOf(p, state, own, c.From)
+		c.LeaderLacks = leaderLacks(p, state, own, c.From)
 	}
-	if !c.Outcome.HasLeader() {
-		return nil
+}
+
+// follow makes the cluster's leader that of a partition. own is its replica if that is among the inputs.
+func follow(p *model.Partition, s *restorecall.Partition, own *model.Copy) {
+	r := &p.Ruling
+	*r = model.Ruling{Leader: new(model.NodeRef(s.Leader)), LeaderCopy: own, Basis: model.LeaderByCluster, Judged: true, Eligible: s.ISR,
+		Why:    fmt.Sprintf("the running cluster names it as leader in epoch %d, with ISR %s", s.LeaderEpoch, model.IdList(s.ISR)),
+		Policy: r.Policy, PolicySource: r.PolicySource, PolicyDoubted: r.PolicyDoubted, CompactedBelow: r.CompactedBelow}
+}
+
+// Report corrects the findings about the replica by what the answer shows.
+func Report(opt *model.Options, p *model.Partition) {
+	if p.Asked == nil || len(p.ReadableLive()) != 1 {
+		return
 	}
-	c.compareStart()
-	switch c.Outcome {
-	case model.AskedCatchingUp:
-		return nil
-	case model.AskedSynced:
-		return c.findTruncated()
+	c := &comparison{Asked: p.Asked, opt: opt, p: p, own: p.ReadableLive()[0]}
+	if c.Outcome == model.AskedOtherTopic && c.State != nil && opt.Files {
+		const code = finding.TopicIDMismatch
+		p.Findings = append(p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),
+			Summary: fmt.Sprintf("it has the topic id %s, and the cluster has %s, so the broker never fetches this partition", p.TopicID, c.State.TopicID)})
 	}
-	return c.findLost()
+	if c.Outcome.HasLeader() {
+		c.compareStart()
+		c.excuseLeadersGaps()
+		c.IsKept = slices.ContainsFunc(c.own.Log.Partition.Prestart, c.hasTruncatedPart)
+	}
 }
 
 func (c *comparison) outcome() model.Outcome {
@@ -58,7 +87,7 @@ func (c *comparison) outcome() model.Outcome {
 	switch {
 	case s == nil:
 		return model.AskedNotShown
-	case s.TopicID != "" && c.p.TopicID != "" && s.TopicID != c.p.TopicID:
+	case model.IsOtherTopic(c.p, s):
 		return model.AskedOtherTopic
 	case isRunning(c.own):
 		return c.whileRunning()
@@ -76,43 +105,28 @@ func isRunning(c *model.Copy) bool {
 	return dir.Live || (dir.Broker != nil && slices.ContainsFunc(dir.Broker.Dirs, func(d *logdir.LogDir) bool { return d.Live }))
 }
 
-// reportOtherTopic deals with a log whose topic id is not the cluster's. Only KRaft sets it aside. With ZooKeeper, the broker
-// refuses the partition and never fetches it (ReplicaManager.becomeLeaderOrFollower).
-func (c *comparison) reportOtherTopic() {
-	if !c.p.Cluster.UsesZooKeeper() || !c.own.Broker.In(c.State.Replicas) {
-		c.State = nil
-		return
-	}
-	if c.opt.Files {
-		const code = finding.TopicIDMismatch
-		c.p.Findings = append(c.p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),
-			Summary: fmt.Sprintf("it has the topic id %s, and the cluster has %s, so the broker never fetches this partition", c.p.TopicID, c.State.TopicID)})
-	}
+// neverFetches reports whether a log with another topic id blocks its partition. Only KRaft sets it aside. With ZooKeeper, the
+// broker refuses the partition (ReplicaManager.becomeLeaderOrFollower).
+func (c *comparison) neverFetches() bool {
+	return c.p.Cluster.UsesZooKeeper() && c.own.Broker.In(c.State.Replicas)
 }
 
 func (c *comparison) place() finding.Location {
 	return check.Subject{Partition: c.p.Name, TopicID: c.p.TopicID, Broker: c.own.Broker.Name}.At(c.own.Dir)
 }
 
-func historyOf(l *restorecall.Log) (history epoch.Cache) {
-	for _, e := range l.Epochs {
-		history = append(history, epoch.Entry{Epoch: e.Epoch, StartOffset: e.Start})
-	}
-	return history
-}
-
-// besideLeader finds where the start truncates the replica.
+// besideLeader finds where the replica has to truncate.
 func (c *comparison) besideLeader() model.Outcome {
-	leader := c.State.Log
-	history := historyOf(leader)
-	own := c.own.Log.LeaderEpochs().Written()
-	r := epoch.Relate(own, epoch.Log{Checkpoint: history, End: leader.End, Leads: true})
+	leader := leaderEpochs(c.State, c.own)
+	history := epoch.Cache(leader.Checkpoint)
+	own := c.own.Log.LeaderEpochs().Written().Extended()
+	r := epoch.Relate(own, leader)
 	sharedEnd := max(r.SharedEnd, c.own.Log.LogStartOffset)
 	isEpochShared := history.Has(c.own.EpochAt(sharedEnd - 1))
 	switch {
 	case c.own.Log.Empty():
 		return model.AskedFollows
-	case r.Kind == epoch.Unknown, own.Batches.Latest() > history.Latest(), leader.LacksOldest && !isEpochShared:
+	case r.Kind == epoch.Unknown, own.Batches.Latest() > history.Latest(), c.State.Log.LacksOldest && !isEpochShared:
 		return model.AskedUnrelated
 	case r.Kind == epoch.Shared && isEpochShared:
 		return model.AskedFollows
@@ -149,59 +163,25 @@ func (c *comparison) besideFollowers() model.Outcome {
 // whileRunning also looks at the epochs, because the files may have been listed before the start truncated them.
 func (c *comparison) whileRunning() model.Outcome {
 	s := c.State
+	isUp := c.p.Cluster.Survey.IsUp(c.own.Broker.ID)
+	hasFork := s.Log != nil && c.besideLeader() == model.AskedTruncates
+	isListed := c.own.Broker.In(s.ISR) && isUp // the ISR may still list its last process
 	switch {
 	case !c.own.Broker.In(s.Replicas):
 		return model.AskedUnassigned
-	case c.own.Broker.In(s.Offline) && c.p.Cluster.Survey.IsUp(c.own.Broker.ID):
+	case c.own.Broker.In(s.Offline) && isUp:
 		return model.AskedOffline
 	case s.HasNoLeader():
 		return model.AskedUnled
 	case s.Log == nil:
 		return model.AskedUnanswered
-	case !c.own.Broker.In(s.ISR), !c.p.Cluster.Survey.IsUp(c.own.Broker.ID): // the ISR may still list its last process
+	case !isListed, hasFork && !c.p.Compacted():
 		return model.AskedCatchingUp
 	}
-	own := c.own.Log.LeaderEpochs().Written()
-	if epoch.Relate(own, epoch.Log{Checkpoint: historyOf(s.Log)}).Kind == epoch.Diverged && !c.p.Compacted() {
-		return model.AskedCatchingUp
-	}
+	// A leader that has fetched a compacted log lacks the entries of the epochs that the cleaner had emptied.
+	c.From = c.End
+	c.MayForkEarlier = false
 	return model.AskedSynced
-}
-
-// followLeader replaces the ruling, which the broker's own metadata may have outlived.
-func (c *comparison) followLeader() {
-	s := c.State
-	r := &c.p.Ruling
-	if !c.own.Broker.Is(s.Leader) {
-		r.LeaderCopy = nil
-	}
-	*r = model.Ruling{Leader: new(model.NodeRef(s.Leader)), LeaderCopy: r.LeaderCopy, Basis: model.LeaderByCluster, Judged: true, Eligible: s.ISR,
-		Why:    fmt.Sprintf("the running cluster names it as leader in epoch %d, with ISR %s", s.LeaderEpoch, model.IdList(s.ISR)),
-		Policy: r.Policy, PolicySource: r.PolicySource, PolicyDoubted: r.PolicyDoubted, CompactedBelow: r.CompactedBelow}
-	c.p.Candidates = nil
-}
-
-// findLost grades what the start of a stopped replica truncates.
-func (c *comparison) findLost() error {
-	p := c.p
-	leader := c.State.Log
-	lost, err := c.losses.BeyondLeader(c.own, predict.Clip(c.own, c.From), historyOf(leader))
-	if err != nil {
-		return err
-	}
-	if c.losses.IsOrdinaryTail(c.own, lost) {
-		c.Tail = lost
-	} else {
-		p.Losses = append(p.Losses, lost...)
-		loss.Sort(p.Losses)
-		known.Losses(c.opt.Known, p)
-	}
-	p.Undetermined = lists.Without(p.Undetermined, func(u model.Undetermined) bool {
-		return u.Unreadable && c.Outcome == model.AskedFollows && u.To <= leader.End
-	})
-	c.IsKept = slices.ContainsFunc(c.own.Log.Partition.Prestart, c.hasTruncatedPart)
-	c.followLeader()
-	return nil
 }
 
 // hasTruncatedPart reports whether a kept end has all that the start truncates.
@@ -209,28 +189,4 @@ func (c *comparison) hasTruncatedPart(kept *logdir.Partition) bool {
 	end := kept.Origin
 	isSameEnd := end.Last.End == c.End && end.Last.Epoch == c.own.EpochAt(c.End-1)
 	return isSameEnd && len(end.Segments) > 0 && end.Segments[0].Base <= c.From
-}
-
-// findTruncated grades what the start has truncated of the kept ends. A replica in sync stands for its leader's log.
-func (c *comparison) findTruncated() error {
-	p := c.p
-	hasKeptEnds := len(c.own.Log.Partition.Prestart) > 0
-	if !hasKeptEnds && model.UncleanAfter(p, -1) {
-		return nil // nothing shows what that election has cost
-	}
-	if isJudged := p.Ruling.Judged && p.Ruling.LeaderCopy == c.own; hasKeptEnds && !isJudged {
-		lost, err := c.losses.TruncatedAtStart(c.own)
-		if err != nil {
-			return err
-		}
-		if c.losses.MayBeFailover(c.own, lost) {
-			c.Tail = lost
-		} else {
-			p.Losses = append(p.Losses, lost...)
-		}
-		known.Losses(c.opt.Known, p)
-		p.Findings = lists.Without(p.Findings, func(f finding.Finding) bool { return f.Code == finding.TruncatedAtStart })
-	}
-	c.followLeader()
-	return nil
 }

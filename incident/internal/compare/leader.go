@@ -15,13 +15,17 @@ import (
 	"kafsck/replica"
 )
 
-// findPolicy decides whether the topic is compacted. It uses cleanup.policy if the cluster state sets it,
+// findPolicy decides whether the topic is compacted. It uses cleanup.policy if the running cluster or its stored state gives it,
 // or if server.properties makes compact the default. Otherwise it looks for signs of compaction: an entry in
 // cleaner-offset-checkpoint, a batch with fewer records than offsets, or the name of an internal topic.
 func findPolicy(p *model.Partition) {
 	r := &p.Ruling
 	r.Policy, r.PolicySource = model.DeletePolicy, "default"
+	asked := askedPolicy(p)
 	switch s := p.Config().Get(clusterstate.CleanupPolicy); {
+	case strings.Contains(asked, model.CompactPolicy) && !s.Dynamic():
+		r.Policy, r.PolicySource = model.CompactPolicy, string(model.LeaderByCluster)
+		return
 	case s.Origin == clusterstate.ServerProperties && !s.Assumed && s.Has(model.CompactPolicy):
 		r.Policy, r.PolicySource = model.CompactPolicy, string(s.Origin)
 		return
@@ -60,6 +64,16 @@ func findPolicy(p *model.Partition) {
 		r.Policy, r.PolicySource = model.CompactPolicy, "batches"
 		r.PolicyDoubted = true
 	}
+}
+
+// askedPolicy returns the cleanup.policy that the running cluster has given, or "". A topic without compaction may have had it
+// earlier, so the files still decide then.
+func askedPolicy(p *model.Partition) string {
+	state := model.SurveyOf(p)
+	if state == nil || state.Settings == nil || model.IsOtherTopic(p, state) {
+		return ""
+	}
+	return state.Settings.CleanupPolicy
 }
 
 // FindLeader decides the leader: --leader, else the metadata unless they are stale, else a guess. The

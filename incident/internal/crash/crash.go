@@ -382,7 +382,7 @@ func intactEnd(c *model.Copy) int64 {
 // UnderShortest calls find, which looks for what the leader lacks. Before the start after a crash
 // there is no leader to rely on, so the shortest log that Kafka may elect takes its place.
 func UnderShortest(p *model.Partition, find func() error) error {
-	if c := p.PendingCrash(); c != nil && c.Shortest != nil {
+	if c := p.PendingCrash(); c != nil && c.Shortest != nil && p.Ruling.Basis != model.LeaderByCluster {
 		ruling, short := p.Ruling, p.LossBaseline()
 		defer func() { p.Ruling = ruling }()
 		p.Ruling.Leader, p.Ruling.LeaderCopy, p.Ruling.Judged = &short.Broker, short, true

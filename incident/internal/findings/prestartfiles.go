@@ -69,6 +69,9 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 		if name, _ := logdir.ParseDirName(l.Partition); !inc.Selects(name.Topic, name.Partition) {
 			continue
 		}
+		if isComparedWithLeader(cl, l) {
+			continue
+		}
 		now := keptend.Compare(context.Background(), l)
 		state := history.WhyItStays(file.Ends, l.LogEnd, now)
 		gone := keptend.LossOf(l.LogEnd, now)
@@ -107,6 +110,15 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 		}
 	}
 	return waiting, lost
+}
+
+// isComparedWithLeader reports whether the search for losses judges a kept end against a running leader.
+func isComparedWithLeader(cl *model.Cluster, l *logdir.PrestartLog) bool {
+	if cl.Survey == nil || l.Dir == nil || l.Lost != nil {
+		return false
+	}
+	state := cl.Survey.Partitions[l.Partition]
+	return state != nil && state.Log != nil && (state.TopicID == "" || l.TopicID == "" || state.TopicID == l.TopicID)
 }
 
 // isStillComparable reports whether the log still shows where a loss begins, and has segments at its offsets. The search

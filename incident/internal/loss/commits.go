@@ -280,6 +280,9 @@ func highestLogEnd(p *model.Partition) int64 {
 	for c := range p.ReadableCopies {
 		end = max(end, c.Log.LogEndOffset)
 	}
+	if outline := p.Ruling.Outline; outline != nil {
+		end = max(end, outline.Log.LogEndOffset)
+	}
 	return end
 }
 

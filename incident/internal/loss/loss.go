@@ -20,17 +20,25 @@ import (
 // Find finds what the leader's log lacks, or, where there is no leader, what each live replica would lack
 // if it led, and what acknowledged records no copy has.
 func (j *Finder) Find() error {
+	r := &j.p.Ruling
+	if r.Outline != nil { // only this package can do without the leader's files
+		r.LeaderCopy = r.Outline
+		defer func() { r.LeaderCopy = nil }()
+	}
 	if err := j.find(); err != nil {
 		return err
 	}
 	j.addLostDisks()
 	blameNewFolders(j.p)
+	if r.Basis == model.LeaderByCluster {
+		j.settleBesideCluster()
+	}
 	return withdrawUnreadable(j.p)
 }
 
 func (j *Finder) find() error {
 	p := j.p
-	isOutOfService := p.Ruling.Removed || (p.Removal != "" && len(p.Live()) == 0)
+	isOutOfService := p.Ruling.Removed || (p.Removal != "" && len(p.Live()) == 0 && p.Ruling.Outline == nil)
 	if isOutOfService || p.Metadata.Foreign || !p.Ruling.Judged {
 		return nil
 	}
@@ -94,26 +102,8 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
-		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h), p.DeletedIn(h))
-		list, err := diff.MissingWith(leader.Content(), h.Content(), from, p.DiffOptions())
+		list, err := goneFrom(p, leader, h)
 		if err != nil {
-			return nil, nil, err
-		}
-		removed, err := heldBelowStart(p, leader, h)
-		if err != nil {
-			return nil, nil, err
-		}
-		list = append(belowSegments(p, leader, h, removed), list...)
-		for g := range lists.Pointers(list) {
-			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
-				g.Reason = diff.Rotten
-			}
-		}
-		list = withoutMissed(list, p.MissedRanges())
-		if h.State == replica.Prestart || h.IsEarlier {
-			list = withoutCleaned(p, leader, h, list)
-		}
-		if list, err = separateForks(leader, h, list); err != nil {
 			return nil, nil, err
 		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == leader.Log.LogEndOffset })
@@ -189,6 +179,33 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	}
 	nameAbsentReplicas(p, leader, losses)
 	return losses, retried, j.findRepairSources(leader, losses)
+}
+
+// goneFrom returns the records that h has, and that the leader lacks.
+func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
+	if leader.IsOutline {
+		return goneBesideOutline(p, leader, h)
+	}
+		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h), p.DeletedIn(h))
+		list, err := diff.MissingWith(leader.Content(), h.Content(), from, p.DiffOptions())
+		if err != nil {
+			return nil, err
+		}
+		removed, err := heldBelowStart(p, leader, h)
+		if err != nil {
+			return nil, err
+		}
+		list = append(belowSegments(p, leader, h, removed), list...)
+		for g := range lists.Pointers(list) {
+			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
+				g.Reason = diff.Rotten
+			}
+		}
+		list = withoutMissed(list, p.MissedRanges())
+		if h.State == replica.Prestart || h.IsEarlier {
+			list = withoutCleaned(p, leader, h, list)
+		}
+		return separateForks(leader, h, list)
 }
 
 // separateForks corrects the reason for records of another history at offsets where the leader's log is

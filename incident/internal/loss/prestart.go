@@ -99,7 +99,6 @@ func (j *Finder) TruncatedAtStart(own *model.Copy) ([]model.Loss, error) {
 	unflushed, err := beyondKeptEnds(j.p, own, losses)
 	last := j.p.Metadata.Last()
 	inSync := last != nil && last.Leader >= 0 && own.Broker.In(last.ISR)
-	inSync = inSync || (j.p.Asked != nil && j.p.Asked.Outcome == model.AskedSynced)
 	losses = slices.DeleteFunc(losses, func(l model.Loss) bool {
 		isKept := slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == replica.Prestart && c.Broker == own.Broker })
 		mayFetchAgain := !inSync && *l.From >= own.Log.LogEndOffset

@@ -130,7 +130,7 @@ func (s *shortLog) forkIn(p *model.Partition, log *model.Copy) (offset int64, is
 		isLater := s.Dated && began[e] > s.WrittenMs
 		// A start that fails cuts leader-epoch-checkpoint to the log's end, and leaves the high watermark. That file alone
 		// therefore does not overrule a clean election.
-		isDoubted := s.isKept || model.UncleanAfter(p, s.latestEpoch)
+		isDoubted := s.isKept || model.UncleanAfter(p, s.latestEpoch) || (log.IsOutline && endsBefore(p, e))
 		isUnknownToFile := s.hasEpochFile && isDoubted && cleanSuccession(p, s.latestEpoch, e) == nil
 		if isLater || isUnknownToFile {
 			return min(model.StartOrLogEnd(log, e), log.Log.LogEndOffset), true
@@ -211,6 +211,9 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 
 // isFinalEnd reports whether a log will not fetch the offsets after its end. A single disk may be that of a follower.
 func isFinalEnd(p *model.Partition, log *model.Copy) bool {
+	if log.IsOutline {
+		return true
+	}
 	last := p.Metadata.Last()
 	if last == nil || p.Stale || last.Leader < 0 {
 		return log.End == model.EndFinal && len(p.Live()) > 1
@@ -221,7 +224,11 @@ func isFinalEnd(p *model.Partition, log *model.Copy) bool {
 // inCopies returns the offsets at which some copy may have the missing records. From the offset reused on, an equal epoch
 // does not show that.
 func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss) (list []replica.Span) {
-	for c := range p.ReadableCopies {
+	copies := slices.Collect(p.ReadableCopies)
+	if outline := p.Ruling.Outline; outline != nil {
+		copies = append(copies, outline)
+	}
+	for _, c := range copies {
 		from := p.ExtentOf(c).Recorded
 		if s.lastEpoch >= 0 {
 			from = max(from, model.StartOrLogEnd(c, s.lastEpoch))

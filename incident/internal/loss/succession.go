@@ -19,7 +19,9 @@ import (
 // See also withdrawRefuted.
 func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
 	first := firstChangeOf(p, e)
-	if first < 0 || p.Stale || crashedInPlace(p, e, math.MaxInt64) {
+	isOutlived := p.Ruling.Outline != nil && endsBefore(p, until) // a stopped broker's metadata end when it went down
+	isUnknown := first < 0 || p.Stale || isOutlived
+	if isUnknown || crashedInPlace(p, e, math.MaxInt64) {
 		return nil
 	}
 	for i := first + 1; i < len(p.Changes); i++ {

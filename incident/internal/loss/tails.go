@@ -92,6 +92,9 @@ func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
 		}
 		end = max(end, reach)
 	}
+	if outline := p.Ruling.Outline; outline != nil {
+		end = max(end, outlineReach(p, outline, c))
+	}
 	return end, err
 }
 

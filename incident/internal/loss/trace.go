@@ -47,7 +47,7 @@ func (j *Finder) addTraces(a *account) error {
 	if err != nil {
 		return err
 	}
-	unheld := slices.Concat(gone, forks)
+	unheld := slices.Concat(gone, forks, leadersHoles(p, a.held))
 	remote := j.onlyRemote(leader)
 	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), remote,
 		emptyLeaderTraces(p, leader), readEarly, beforeKeptEnds(p, leader, a.held))

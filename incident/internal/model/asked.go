@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/formats/restorecall"
+	"kafsck/replica"
 )
 
 // Outcome is what the running cluster shows about one broker's replica. The values appear in JSON.
@@ -61,6 +62,12 @@ type Asked struct {
 	Epoch     int32
 	// MayForkEarlier is set if the leader no longer has the epoch before From.
 	MayForkEarlier bool
+	// LeaderLacks are the offsets within the leader's log that it has no batches for, as far as this disk and the answer show.
+	LeaderLacks []replica.Span
+	// AtRisk are the lost offsets that a start removes from this disk, because neither a kept end nor a backup has them.
+	AtRisk []AtRisk
+	// HadUncleanElection is set if the metadata show one, of whose loss this disk has no trace.
+	HadUncleanElection bool
 	// IsKept is set if a file of kafsck prestart has [From, End).
 	IsKept bool
 	// HasOldest is set if the leader's start or the retention explains where the replica begins.
@@ -69,6 +76,12 @@ type Asked struct {
 	WasShortened bool
 	// Tail are the truncated records, if an ordinary failover explains them. They are exported like losses, but do not count.
 	Tail []Loss
+}
+
+// AtRisk is a range of lost offsets. IsLive is set if the log itself has them, and not only files that it has set aside.
+type AtRisk struct {
+	replica.Span
+	IsLive bool
 }
 
 // Behind returns how many offsets a replica that is catching up still has to fetch.
@@ -85,4 +98,9 @@ func SurveyOf(p *Partition) *restorecall.Partition {
 		return nil
 	}
 	return p.Cluster.Survey.Partitions[p.Name]
+}
+
+// IsOtherTopic reports whether the running cluster has another topic id for a partition.
+func IsOtherTopic(p *Partition, state *restorecall.Partition) bool {
+	return state.TopicID != "" && p.TopicID != "" && state.TopicID != p.TopicID
 }

@@ -90,6 +90,9 @@ type Copy struct {
 	// Clipped is set if this copy does not exist on disk. It then represents the log as it will be after the
 	// broker has started and truncated it.
 	Clipped bool
+	// IsOutline is set for Ruling.Outline, which is Clipped too. Its Log has the leader's start, end and epochs, and its Content the
+	// batches that the replica among the inputs shares with the leader.
+	IsOutline bool
 }
 
 // Extent counts how much of a log was read.

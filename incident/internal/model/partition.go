@@ -51,6 +51,8 @@ type Ruling struct {
 
 	// LeaderCopy is the leader's live replica; nil if it is not among the inputs or unreadable.
 	LeaderCopy *Copy `json:"-"`
+	// Outline stands for the log of another broker that the running cluster names as the leader. It is nil for any other leader.
+	Outline *Copy `json:"-"`
 }
 
 // RulingBasis says how the leader was determined. It is empty if the topic is unknown or deleted, or if no guess

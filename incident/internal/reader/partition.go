@@ -57,6 +57,7 @@ func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 // readCopies reads every copy of a partition.
 func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition, tap Tap) {
 	p.Copies = listCopies(g)
+	skipped := skipMovedLogs(g, p)
 	trimmed := tap == nil && trimKeptEnds(ctx, inc, g, p.Copies)
 	small, leader := g.Bytes() < smallPartition, likelyLeader(p)
 	light := NewSchedule(inc.Options).isLight(g)
@@ -101,7 +102,8 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			panic(c)
 		}
 	}
-	if trimmed && slices.ContainsFunc(p.Copies, mayNeedKeptEnds) {
+	mayNeedMoved := skipped && !isCompacted(p) && slices.ContainsFunc(p.Copies, hasGap)
+	if mayNeedMoved || (trimmed && slices.ContainsFunc(p.Copies, mayNeedKeptEnds)) {
 		readCopies(inc, ctx, g.InFull(), p, nil)
 		return
 	}

@@ -58,7 +58,8 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	if x.Standing == model.HasInSyncPeer && p.Compacted() && !c.Log.Empty() {
 		x.KeepsTombstonesMs = new(p.Config().OnBroker(c.Broker.ID).Get(clusterstate.DeleteRetentionMs).Int())
 	}
-	x.NeedsComparison = holdsLostRecords(p, c) || (x.Standing != model.OnlyReplica && !isLedElsewhere(p, c) && hasOpenIncident(p, c))
+	isInIncident := holdsLostRecords(p, c) || (x.Standing != model.OnlyReplica && hasOpenIncident(p, c))
+	x.NeedsComparison = isInIncident && p.Ruling.Basis != model.LeaderByCluster
 	if x.Standing == model.LastInSync && mayLackWhatOthersHave(&x, own, outlastsFollowers(p, c)) && hasOtherDisk(p, c) {
 		x.NeedsComparison = true
 	}
@@ -109,10 +110,7 @@ func addFindings(x *model.OwnLog, list []finding.Finding) {
 // holdsLostRecords reports whether the broker has lost records in files that a start removes, such as .deleted segments.
 func holdsLostRecords(p *model.Partition, c *model.Copy) bool {
 	return slices.ContainsFunc(p.Losses, func(l model.Loss) bool {
-		return l.Counts() && slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool {
-			isCompared := x.State == replica.Live && isLedElsewhere(p, c)
-			return x.Broker == c.Broker && x.State != replica.Prestart && !isCompared
-		})
+		return l.Counts() && slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool { return x.Broker == c.Broker && x.State != replica.Prestart })
 	})
 }
 

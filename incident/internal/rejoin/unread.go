@@ -24,6 +24,9 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 			f.Severity = finding.Damage
 		}
 	}
+	if p.Ruling.Basis == model.LeaderByCluster { // the leader has shown what it has
+		return
+	}
 	own := p.Ruling.LeaderCopy
 	if live := p.Live(); own == nil && len(live) == 1 && live[0].AtStart == model.KeepsDamage {
 		own = live[0] // a partition without a leader has not lost what only this replica has damaged

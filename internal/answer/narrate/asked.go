@@ -71,9 +71,14 @@ func ClusterAnswer(v *verdict.Case) (sentences []string) {
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.WasShortened }),
 		"Kafka has deleted old records of %s here that the leader still has, as after a change of the retention. They go once this broker leads.", name)
 	say(covered(v), "The leader's log covers the offsets that this broker lacks in %s.", ledBy)
-	say(a.With(incident.AskedCatchingUp), "Still catching up: %s.", distance)
+	say(lists.Without(a.With(incident.AskedCatchingUp), func(x verdict.AskedReplica) bool { return x.State.StuckAt != nil }), "Still catching up: %s.", distance)
+	say(a.Stuck(), "Not catching up: %s.", stuck)
+	say(a.WithHoleInLeader(), "The leader itself lacks offsets, which a refetch cannot bring: %s.", hole)
+	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.HadUncleanElection }),
+		"An earlier leader of %s was elected uncleanly. This disk shows no record that it has cost.", name)
 	say(a.With(incident.AskedFollowerLonger), "A start would truncate a longer replica of %s.", longerFollower)
-	say(tails, "The start "+words.If(a.IsLocked, "has truncated", "truncates")+" %s, as after an ordinary failover. Nothing shows that those records were committed.", tail)
+	truncated := words.If(a.IsLocked, "has truncated ", "truncates ") + words.Quantity(a.TruncatedRecords(), "record")
+	say(tails, "The start "+truncated+" above the high watermark, as after an ordinary failover: %s. Nothing shows that they were committed.", tail)
 	say(a.With(incident.AskedPassed), "The leader's log of %s begins after this one ends, so Kafka rebuilds it. That is no loss, but does not exclude one.", name)
 	var byCause lists.Groups[string, verdict.AskedReplica]
 	for _, x := range a.Uncompared() {
@@ -142,6 +147,14 @@ func distance(x verdict.AskedReplica) string {
 		return x.Name + " (" + words.Quantity(behind, "offset") + " behind)"
 	}
 	return x.Name + " (about to join the ISR)"
+}
+
+func stuck(x verdict.AskedReplica) string {
+	return fmt.Sprintf("%s (it stays at offset %d, and broker %d leads)", x.Name, *x.State.StuckAt, x.State.Leader)
+}
+
+func hole(x verdict.AskedReplica) string {
+	return fmt.Sprintf("%s of %s on broker %d", words.Offsets(x.LeaderLacks[0].From, x.LeaderLacks[0].To), x.Name, x.State.Leader)
 }
 
 func tail(x verdict.AskedReplica) string {

@@ -1,6 +1,7 @@
 package runbook
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -72,20 +73,28 @@ func (r *runbook) followCluster() (ends bool) {
 	return true
 }
 
-// hasOnlyCopies reports whether the start would delete lost records that neither an export nor a kept end has.
+// hasOnlyCopies reports whether the start would delete lost records that no export, kept end or backup has.
 func (r *runbook) hasOnlyCopies() bool {
 	if !r.hasAnswer() {
 		return false
 	}
-	isKept := map[string]int64{}
-	for _, x := range starts.Truncated(&r.Case.Asked) {
-		if r.Online.Kept.Has(x) {
-			isKept[x.Name] = x.From
-		}
+	replicas := map[string]verdict.AskedReplica{}
+	for _, x := range r.Case.Asked.Replicas {
+		replicas[x.Name] = x
 	}
-	return slices.ContainsFunc(r.unsavedRanges(), func(x incident.RecordRange) bool {
-		from, found := isKept[x.Partition]
-		return !found || x.From < from
+	return slices.ContainsFunc(r.unsavedRanges(), func(unsaved incident.RecordRange) bool {
+		x, found := replicas[unsaved.Partition]
+		if !found || !x.Outcome.HasLeader() {
+			return true
+		}
+		keptFrom, isKept := r.Online.Kept.From[x.Name]
+		for _, risk := range x.AtRisk {
+			isKeptNow := risk.IsLive && isKept && keptFrom <= risk.From
+			if !isKeptNow && risk.From < unsaved.To && unsaved.From < risk.To {
+				return true
+			}
+		}
+		return false
 	})
 }
 
@@ -114,8 +123,14 @@ func (r *runbook) afterStartCommand() string {
 
 // quickVerdictOn returns a later verdict on the same broker, with the flags that still hold then.
 func (r *runbook) quickVerdictOn(dirs []string, known ...string) string {
-	flags := []string{"--quick"}
-	flags = append(flags, lists.Without(r.Lasting, func(word string) bool { return word == "--quick" })...)
+	return r.verdictOn(dirs, true, known...)
+}
+
+func (r *runbook) verdictOn(dirs []string, isQuick bool, known ...string) string {
+	flags := lists.Without(r.Lasting, func(word string) bool { return word == "--quick" })
+	if isQuick {
+		flags = append([]string{"--quick"}, flags...)
+	}
 	give := func(flag, value string) {
 		for i := 1; i < len(flags); i++ {
 			if flags[i-1] == flag && flags[i] == value {
@@ -145,6 +160,10 @@ func (r *runbook) awaitSync() {
 	a := &r.Case.Asked
 	r.adviseOnRest()
 	switch {
+	case len(a.Stuck()) > 0:
+		x := a.Stuck()[0]
+		r.checkLeader(x, fmt.Sprintf("If %s stays at offset %d, its leader probably cannot read that batch, and another refetch would not help.", x.Name, *x.State.StuckAt)).
+			Instead = []steps.Alternative{{Text: "If it is only throttled or busy, wait, and run this again:", Command: r.Again(""), Repeats: true}}
 	case len(a.With(incident.AskedCatchingUp)) > 0:
 		r.list = append(r.list, Repeat("Wait, and run this again.", r.Again("")))
 	case r.Unfiltered != "":
@@ -157,12 +176,30 @@ func (r *runbook) awaitSync() {
 		}
 		r.addCheck("check the ISR", r.describeLogs(names), "As a user who may see all topics, check that this shows a Leader of %s, and %s in Isr.", words.Few(names, examples), a.Broker.Name)
 	}
+	if holed := a.WithHoleInLeader(); len(holed) > 0 && len(a.Stuck()) == 0 {
+		r.checkLeader(holed[0], "The leader of "+holed[0].Name+" lacks offsets, so do not fetch that log again.").Optional = r.Case.Missing().Partitions == 0
+	}
 	if a.IsInSync() {
 		r.removeThrottles()
 	}
 	if r.Case.Missing().Partitions > 0 {
 		r.inspect("loss", "See the lost records. No file among these inputs has any that are still to be sent.")
 	}
+}
+
+// checkLeader adds the verdict on the machine of a replica's leader.
+func (r *runbook) checkLeader(x verdict.AskedReplica, why string) *steps.Step {
+	leader := verdict.BrokerRefs(x.State.Leader)
+	s := r.add(steps.Inspect, "check the leader", leader, "%s On %s, check its log.", why, leader[0].Label())
+	s.GoOn("LEADER_DIR is all its log directories.")
+	paths := []string{"LEADER_DIR"}
+	if x.Moved != "" {
+		s.GoOn("BACKUP is a copy of " + x.Moved + " from this machine, in a folder named " + x.Name + ".")
+		paths = append(paths, "BACKUP")
+	}
+	s.Command = OnPaths(paths...)("", "--partition", x.Name)
+	s.OnBroker = true
+	return s
 }
 
 // holdForCluster ends the list with the step for an obstacle that the running cluster has shown, and reports whether there is one.

@@ -53,6 +53,8 @@ type Answer struct {
 	ClusterOffer string
 	// HasRejoined is set if no step is left because the broker's start has truncated nothing.
 	HasRejoined bool
+	// LeftOnDisk says what a broker that is done still has from its recovery.
+	LeftOnDisk []string
 }
 
 // NewState puts together the state of one piece of evidence, from the finished verdict on it.
@@ -80,6 +82,7 @@ func Decide(s State, q Question) *Answer {
 	list := stepsFor(s, q)
 	a := &Answer{Case: s.Case, Steps: list, StartWarning: StartWarning(s, list), ClusterOffer: OfferCluster(list, s.Commands)}
 	a.HasRejoined = len(list) == 0 && HasRejoined(s)
+	a.LeftOnDisk = newRunbook(s).leftOnDisk()
 	hasFolder := s.Folder != nil && s.Case.Closing != nil
 	if hasFolder && IsOpen(list) {
 		a.Case = verdict.WithOpenSteps(s.Case)

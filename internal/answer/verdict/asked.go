@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/parse"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/logs/ownfiles"
 	"kafsck/logdir"
 )
 
@@ -21,6 +22,8 @@ type Asked struct {
 	NotOnDisk []string
 	// Offline are the partitions of a running broker that lie in a log directory which it has taken offline.
 	Offline  []string
+	// Backups are those of kafsck repair on a running broker, with the moved logs that lie on other disks.
+	Backups []ownfiles.Entry
 	Replicas []AskedReplica
 }
 
@@ -28,6 +31,8 @@ type Asked struct {
 type AskedReplica struct {
 	Name string
 	*incident.Asked
+	// Moved is the folder of its newest log that kafsck repair has moved aside, or "".
+	Moved string
 }
 
 // askedOf returns the part of the answer that needs no partition.
@@ -40,9 +45,44 @@ func askedOf(cl *incident.Cluster) (a Asked) {
 	a.HasOtherDisks = incident.HasOtherDisks(cl, b)
 	a.NotOnDisk = notOnDisk(s, b)
 	if a.IsLocked && s.IsUp(b.ID) {
+		a.Backups = backupsOf(b)
 		a.Offline = lists.Filter(lists.SortedKeys(s.Partitions), func(name string) bool { return slices.Contains(s.Partitions[name].Offline, b.ID) })
 	}
 	return a
+}
+
+func backupsOf(b *logdir.Broker) (list []ownfiles.Entry) {
+	for _, d := range b.Dirs {
+		list = append(list, lists.Filter(ownfiles.Of(d), func(e ownfiles.Entry) bool { return e.IsBackup })...)
+		for _, p := range d.Partitions {
+			for _, end := range p.Prestart {
+				if end.Origin.IsAside {
+					list = append(list, ownfiles.Entry{Path: end.Origin.Path, Bytes: end.LogBytes(), IsBackup: true})
+				}
+			}
+		}
+	}
+	return list
+}
+
+// TruncatedRecords counts the records of the failover tails.
+func (a *Asked) TruncatedRecords() (n int64) {
+	for _, x := range a.Replicas {
+		for _, l := range x.Tail {
+			n += *l.DataRecords
+		}
+	}
+	return n
+}
+
+// Stuck returns the replicas that are behind, and have fetched nothing while kafsck watched.
+func (a *Asked) Stuck() []AskedReplica {
+	return lists.Filter(a.With(incident.AskedCatchingUp), func(x AskedReplica) bool { return x.State.StuckAt != nil })
+}
+
+// WithHoleInLeader returns the replicas whose leaders lack offsets within their logs.
+func (a *Asked) WithHoleInLeader() []AskedReplica {
+	return lists.Filter(a.Replicas, func(x AskedReplica) bool { return len(x.LeaderLacks) > 0 })
 }
 
 func (a *Asked) add(p *incident.Partition) {
@@ -52,7 +92,15 @@ func (a *Asked) add(p *incident.Partition) {
 	if a.Survey == nil {
 		*a = askedOf(p.Cluster)
 	}
-	a.Replicas = append(a.Replicas, AskedReplica{p.Name, p.Asked})
+	x := AskedReplica{Name: p.Name, Asked: p.Asked}
+	for _, d := range p.Dirs {
+		for _, end := range d.Dir.Prestart {
+			if end.Origin.IsMoved {
+				x.Moved = end.Origin.Path
+			}
+		}
+	}
+	a.Replicas = append(a.Replicas, x)
 }
 
 func notOnDisk(s *restorecall.Survey, b *logdir.Broker) []string {
@@ -87,7 +135,13 @@ func (a *Asked) IsInSync() bool {
 	if !a.IsLocked || a.HasOtherDisks {
 		return false
 	}
-	return len(a.With(incident.AskedSynced, incident.AskedUnassigned)) == len(a.Replicas) && len(a.Replicas) == len(a.Survey.Partitions)
+	assigned := 0
+	for _, p := range a.Survey.Partitions {
+		if slices.Contains(p.Replicas, a.Survey.Broker) {
+			assigned++
+		}
+	}
+	return len(a.With(incident.AskedSynced, incident.AskedUnassigned)) == len(a.Replicas) && len(a.With(incident.AskedSynced)) == assigned
 }
 
 // Throttled returns the topics that throttle the broker as a follower, each with the names of those settings.

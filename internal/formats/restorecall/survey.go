@@ -15,6 +15,8 @@ const (
 	// SessionTime is how long the cluster gets to notice that a broker is down. A session lasts 9 seconds by default, and 18
 	// with ZooKeeper.
 	SessionTime = 30 * time.Second
+	// ProgressTime is how long a broker that is catching up gets to fetch something.
+	ProgressTime = 5 * time.Second
 	// SurveyTime limits all of it.
 	SurveyTime = 90 * time.Second
 )
@@ -94,6 +96,8 @@ type Partition struct {
 	// means that the leader is unknown.
 	Log     *Log   `json:",omitempty"`
 	Failure string `json:",omitempty"`
+	// StuckAt is where the log of the running broker ends, if none of its replicas outside the ISR has grown within ProgressTime.
+	StuckAt *int64 `json:",omitempty"`
 	// Ends has the log end offset of each running replica, if there is no leader.
 	Ends map[int32]int64 `json:",omitempty"`
 }
@@ -124,6 +128,20 @@ type Log struct {
 	Bytes *int64 `json:",omitempty"`
 	// Retention is set if the broker's log starts later than this one, and only local retention removes records from the topic.
 	Retention *Retention `json:",omitempty"`
+}
+
+// Has reports whether the log has an offset in an epoch, or has had it and begins later now.
+func (l *Log) Has(epoch int32, offset int64) bool {
+	for i, e := range l.Epochs {
+		end := l.End
+		if i+1 < len(l.Epochs) {
+			end = l.Epochs[i+1].Start
+		}
+		if e.Epoch == epoch && offset < end {
+			return true
+		}
+	}
+	return offset < l.Start
 }
 
 // Epoch is where a leader epoch starts.

@@ -66,6 +66,10 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	case v.LossOnly:
 	case t.answer.ClusterOffer != "":
 		s.bottom = append(s.bottom, t.answer.ClusterOffer)
+	case len(t.answer.LeftOnDisk) > 0:
+		for _, line := range t.answer.LeftOnDisk {
+			s.bottom = append(s.bottom, visible.Escape(line))
+		}
 	case t.answer.HasRejoined:
 		s.bottom = append(s.bottom, "Nothing is left to do on this broker.")
 	}

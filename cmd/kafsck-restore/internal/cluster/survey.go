@@ -75,6 +75,7 @@ func (c *Client) Survey(ctx context.Context, q *restorecall.Question) (*restorec
 // readRest adds what no election changes, and what any broker knows.
 func (s *survey) readRest(ctx context.Context) {
 	s.readLogDirs(ctx)
+	s.watchProgress(ctx)
 	for _, p := range s.list {
 		p.IsELRUnknown = len(p.ISR) < len(p.Replicas)
 	}

@@ -231,3 +231,31 @@ func readRetention(ctx context.Context, leader kmsg.Requestor, list []*surveyed)
 		}
 	}
 }
+
+// watchProgress looks at the replicas of a running broker that are behind, until one of them grows.
+func (s *survey) watchProgress(ctx context.Context) {
+	if !s.IsUp(s.Broker) {
+		return
+	}
+	behind := lists.Filter(s.list, func(p *surveyed) bool {
+		return p.Log != nil && slices.Contains(p.Replicas, s.Broker) && !slices.Contains(p.ISR, s.Broker)
+	})
+	look := func() map[*surveyed]offsetAnswer {
+		return listOffsets(ctx, s.broker(s.Broker), anyReplica, behind, func(*surveyed) int64 { return latestOffset })
+	}
+	first := look()
+	behind = lists.Filter(behind, func(p *surveyed) bool { return first[p].err == nil && first[p].offset < p.Log.End })
+	for end := time.Now().Add(restorecall.ProgressTime); len(behind) > 0 && time.Now().Before(end); {
+		if Pause(ctx, surveyPause) != nil {
+			return
+		}
+		for p, x := range look() {
+			if x.err != nil || x.offset != first[p].offset {
+				return
+			}
+		}
+	}
+	for _, p := range behind {
+		p.StuckAt = new(first[p].offset)
+	}
+}

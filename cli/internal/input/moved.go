@@ -1,0 +1,38 @@
+package input
+
+import (
+	"context"
+	"fmt"
+
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/keptend"
+	"kafsck/logdir"
+	"kafsck/repair/apply"
+)
+
+// AddMovedLogs makes evidence of the logs that kafsck repair has moved aside. They are read like kept ends.
+func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string, partition int32) bool) {
+	last := func(moved *logdir.Partition) (bundle.LastBatch, int64, error) {
+		b, _, err := keptend.Segments(moved.Segments).Last(ctx)
+		if b == nil {
+			return bundle.LastBatch{End: moved.Segments[0].BaseOffset, Epoch: -1}, 0, err
+		}
+		return b.LastBatch, b.Size, err
+	}
+	for _, d := range c.LogDirs() {
+		if d.HostPath == "" || d.Collected != nil || d.Archived() {
+			continue
+		}
+		logs, failures := apply.MovedLogs(d.HostPath)
+		c.Errors = append(c.Errors, failures...)
+		for _, m := range logs {
+			if name, err := logdir.ParseDirName(m.Partition); err != nil || !selects(name.Topic, name.Partition) {
+				continue
+			}
+			if _, err := c.AddMovedLog(d.Broker, m, last); err != nil {
+				c.Errors = append(c.Errors, logdir.PathError{Path: m.Folder,
+					Err: fmt.Errorf("the log that kafsck repair has moved there was not read: %w. Put it back there, or delete its backup if you have given it up", err)})
+			}
+		}
+	}
+}

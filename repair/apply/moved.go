@@ -1,0 +1,82 @@
+package apply
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/checkpoint"
+	"kafsck/logdir"
+	"kafsck/repair"
+)
+
+// MovedLogs returns the logs that finished repairs have moved out of a log directory. A backup that cannot be read is an error.
+func MovedLogs(logDir string) (logs []logdir.MovedLog, failures []logdir.PathError) {
+	for _, b := range backupsAround(filepath.Clean(logDir)) {
+		if s, _ := b.state(); s != stateDone {
+			continue
+		}
+		more, err := b.movedLogs(filepath.Clean(logDir))
+		if err != nil {
+			failures = append(failures, logdir.PathError{Path: string(b), Err: fmt.Errorf("this backup may have a moved log, and was not read: %w", err)})
+		}
+		logs = append(logs, more...)
+	}
+	return logs, failures
+}
+
+func (b backup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
+	j, err := readJournal(b)
+	if err != nil || len(j.Removed) == 0 || j.Partition || b.logDir() != logDir {
+		return nil, err
+	}
+	var done struct {
+		Plan struct{ Actions []repair.Action }
+	}
+	record, err := os.ReadFile(b.file(reportName))
+	if err == nil {
+		err = json.Unmarshal(record, &done)
+	}
+	for _, a := range done.Plan.Actions {
+		if isRefetch(&a) && a.Dir != repair.MetadataDir && slices.Contains(j.Removed, a.Dir) {
+			logs = append(logs, j.movedLog(a.Dir))
+		}
+	}
+	return logs, err
+}
+
+func (j *journal) movedLog(dir string) logdir.MovedLog {
+	m := logdir.MovedLog{Partition: dir, Folder: j.dir.path(oldFolder, dir), Segments: map[int64]string{}}
+	if j.Aside != "" {
+		m.Folder = filepath.Join(j.Aside, dir)
+		m.IsAside = true
+	}
+	for _, file := range j.Moves {
+		if parent(file.File) != dir || !file.Old {
+			continue
+		}
+		at := j.dir.path(oldFolder, file.File)
+		if aside := j.asideFile(file.File); aside != "" {
+			at = aside
+		}
+		if base, err := baseOf(file.File); err == nil && strings.HasSuffix(file.File, ".log") {
+			m.Segments[base] = at
+		}
+		if path.Base(file.File) == "partition.metadata" {
+			content, _ := os.ReadFile(at) // without an id, the name decides
+			m.TopicID = topicIDIn(content)
+		}
+	}
+	return m
+}
+
+func topicIDIn(partitionMetadata []byte) string {
+	if file := checkpoint.ParsePartitionMetadata(partitionMetadata); file.Malformed == nil {
+		return file.TopicID.String()
+	}
+	return ""
+}
