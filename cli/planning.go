@@ -78,11 +78,12 @@ func (p *planning) print(ctx context.Context, verb string, lines func(*report.JS
 	return finishError(ctx, text(a.Stdout))
 }
 
-// printPlan writes a repair plan and its steps.
+// printPlan writes a repair plan and its steps. The plan's file must exist by now, so that no step takes its name.
 func (p *planning) printPlan(ctx context.Context, t *report.RepairPlan) error {
+	answer := p.s.decide(t.Question())
 	return p.print(ctx, "repair plan", func(j *report.JSON) {
 		j.RepairPlan(t.Plan)
-		j.Steps(t.Steps())
+		j.Steps(answer.Steps)
 	}, t.Print)
 }
 

@@ -176,7 +176,8 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if err := work.end(ctx, err); err != nil {
 		return err
 	}
-	if list := runbook.BeforeRepair(t.State()); len(list) > 0 {
+	state := s.state()
+	if list := runbook.BeforeRepair(state); len(list) > 0 {
 		x.app.Fail(exit.Findings)
 		return x.print(ctx, work, nil, nil, "NOT YET  lost+found has files that must be put back before a repair. Nothing was changed", list)
 	}
@@ -194,7 +195,8 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		s.paths.Full = isFullTyped
 		t.ShowsCheckpoints = true
 	}
-	guide := &runbook.InPlace{State: t.State(), Repeat: x.repeat, IsStatedDown: x.req.Stated.Last(statement.Down) != ""}
+	s.scope.Answer = &runbook.Answer{Case: state.Case} // the steps depend on what this run goes on to do
+	guide := &runbook.InPlace{State: runbook.With(state, t.Question()), Repeat: x.repeat, IsStatedDown: x.req.Stated.Last(statement.Down) != ""}
 	guide.NamesEpochFiles = x.target.EpochFiles
 	quickly := append([]string{"--" + quickFlag}, x.statedForAllLogs().Words()...)
 	if alone || x.req.IsFiltered() {
@@ -238,6 +240,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		if err := plan.Select(nil, needless); err != nil {
 			return err
 		}
+		guide.JudgeAgain()
 	}
 	if err := x.checkRoomAside(plan, guide); err != nil {
 		return err
@@ -269,6 +272,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 	}
 	if keepsEnds && !guide.WaitsToKeep {
 		x.keepEnds(ctx, guide)
+		guide.JudgeAgain()
 		applies = applies && !guide.HasOnlyCopies()
 	}
 	if applies {
@@ -284,6 +288,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		if err != nil {
 			return err
 		}
+		guide.JudgeAgain()
 		ctx = a.Committed(ctx)
 		for i, left := range guide.Done.NotDone {
 			if slices.Contains(needless, left.ID) {

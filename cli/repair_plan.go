@@ -189,7 +189,9 @@ func runRepairPlan(ctx context.Context, a *console.App, r *request.Request, o *r
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}
-	if t.Steps().Has(steps.Repair) && len(plan.Actions) > 0 && plan.Inseparable() == nil {
+	state := s.stateWith(t)
+	runbook.CompleteContinuation(state)
+	if len(plan.Actions) > 0 && plan.Inseparable() == nil && runbook.Steps(state).Has(steps.Repair) {
 		plan.Steps = runbook.CheckAfter(plan)
 	}
 	if err := file.Write(plan); err != nil {
@@ -247,7 +249,7 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	if o.movesAside {
 		refetches = func(draft *repair.Plan) []repair.Refetched {
 			t.Plan = draft
-			return (&runbook.InPlace{State: t.State()}).Refetches()
+			return (&runbook.InPlace{State: s.stateWith(t)}).Refetches()
 		}
 	}
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{

@@ -181,5 +181,6 @@ func runReinstatePlan(ctx context.Context, a *console.App, r *request.Request, o
 		s.run.Record(a, o.out)
 	}
 	t := &report.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Asked: own.asked(), Replan: replan}
+	runbook.CompleteContinuation(s.stateWith(t))
 	return work.printPlan(ctx, t)
 }

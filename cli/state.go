@@ -35,3 +35,8 @@ func (s *session) decide(q runbook.Question) *runbook.Answer {
 func asks(verb string) func() runbook.Question {
 	return func() runbook.Question { return runbook.Question{Verb: verb} }
 }
+
+// stateWith returns the state with a plan that has been made.
+func (s *session) stateWith(t *report.RepairPlan) runbook.State {
+	return runbook.With(s.state(), t.Question())
+}

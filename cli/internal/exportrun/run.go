@@ -73,6 +73,8 @@ type Source struct {
 	Folder string
 	// Written, if not nil, is called once the output is complete.
 	Written func()
+	// Decide, if not nil, gives the text of a finished export the answer of the run.
+	Decide func(*report.Export)
 }
 
 // New validates --where and --against, and sets the options in opt that the export needs for
@@ -256,6 +258,9 @@ func (x *Exporter) finish() error {
 	}
 	if !x.showsReport() {
 		x.reportLeftOut()
+	}
+	if x.Decide != nil && text.Lost && !a.Quiet {
+		x.Decide(text)
 	}
 	switch {
 	case a.Quiet:

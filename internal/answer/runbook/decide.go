@@ -22,6 +22,8 @@ type Question struct {
 	Uncollected, Undetermined []string
 	Planned                   *Planned
 	Elections                 *Elections
+	// Replan is needed for a plan that adopts topics.
+	Replan Replan
 	// ElectionFlags are those with which the elections were predicted.
 	ElectionFlags []string
 	// Groups and Prediction are nil unless the verb has examined consumer groups, or has predicted starts.
@@ -94,6 +96,8 @@ func stepsFor(s State, q Question) steps.List {
 	switch {
 	case len(s.Case.Disks.LostFound) > 0:
 		return forUnnamedLogs(s)
+	case q.Planned != nil && q.Planned.Plan.Inseparable() != nil:
+		return Secured(AfterReinstatePlan(s, q.Replan), s.CommandConfig)
 	case q.Groups != nil:
 		return Secured(slices.Concat(ForGroups(s, q.Groups.IsBlocked), q.Groups.WaysBack), s.CommandConfig)
 	case q.Prediction != nil:
@@ -104,6 +108,20 @@ func stepsFor(s State, q Question) steps.List {
 		return append(list, ToElections(&s.Commands, q.ElectionFlags...))
 	}
 	return list
+}
+
+// CompleteContinuation stores in the plan of a state what the steps after it have to know.
+func CompleteContinuation(s State) {
+	p := s.Planned
+	c := p.Plan.Continuation
+	if c == nil {
+		return
+	}
+	c.Needless = p.Needless
+	c.Diverged = len(p.Forks) > 0
+	if p.Plan.Inseparable() == nil {
+		c.Running = LeftRunning(s)
+	}
 }
 
 // forUnnamedLogs returns the steps of a merge whose shards have seen logs in lost+found.

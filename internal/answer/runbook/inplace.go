@@ -35,11 +35,18 @@ type InPlace struct {
 	WaitsToKeep bool
 	// Done is nil unless actions were applied.
 	Done *repair.Done
+
+	judged *starts.Judgement
 }
+
+// JudgeAgain has to follow each change of the plan's actions, of Online and of Done.
+func (x *InPlace) JudgeAgain() { x.judged = nil }
 
 func (x *InPlace) newRunbook() *runbook {
 	r := newRunbook(x.State)
 	r.inPlace = x
+	r.judged = x.judged
+	x.judged = r.judgement()
 	return r
 }
 

@@ -14,9 +14,8 @@ var printers = []string{"report", "tui"}
 var mayDecide = map[string][]string{
 	"the browser makes its answer there, as cli does for the verbs": {"tui/internal/state/load.go", "tui/internal/state/verdict.go"},
 	"they serve the users of the released Go API, who give no answer": {
-		"report/compat.go", "report/internal/page/compat.go", "report/internal/diagnosis/compat.go",
+		"report/compat.go", "report/internal/page/compat.go", "report/internal/diagnosis/compat.go", "report/internal/recovery/compat.go",
 	},
-	"the plan of a repair still asks the runbook itself": {"report/internal/recovery"},
 }
 
 func isBelowAny(name string, paths []string) bool {

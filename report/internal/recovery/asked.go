@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/report/internal/page"
 )
 
@@ -12,7 +13,7 @@ func (t *RepairPlan) clusterLines() (out page.Lines) {
 	if t.Scope.Metadata.OneDisk.Survey == nil {
 		return nil
 	}
-	c := page.State(t.Paths, t.Scope, "").Case
+	c := page.Answer(t.Paths, t.Scope, runbook.Question{}).Case
 	if h := narrate.Headlines(c)[0]; c.Gone.Partitions > 0 {
 		out.Wrap(h.Word+" ", h.Text)
 	}

@@ -95,7 +95,7 @@ func (t *RepairPlan) lostEnds() string {
 	if len(logs) == 0 {
 		return ""
 	}
-	peers := narrate.UnreadPeers(page.State(t.Paths, t.Scope, "").Case)
+	peers := narrate.UnreadPeers(page.SoFar(t.Scope))
 	var topics []string
 	for _, name := range logs {
 		topics = append(topics, parse.Topic(name))
@@ -394,27 +394,10 @@ func planRoot(p *repair.Plan, i *int) string {
 	return root.Name
 }
 
-// State returns what the runbook needs to know of the inputs and the plan.
-func (t *RepairPlan) State() runbook.State {
-	state := page.State(t.Paths, t.Scope, "repair plan")
-	state.Planned = &runbook.Planned{Plan: t.Plan, File: t.Out, Flags: t.flags(), Needless: t.needless(), Forks: planverdict.OpenForks(t.Forks.list, t.Plan)}
-	return state
-}
-
-// Steps returns what remains to be done, beginning with the plan.
-func (t *RepairPlan) Steps() steps.List {
-	state := t.State()
-	if c := t.Plan.Continuation; c != nil {
-		c.Needless = state.Planned.Needless
-		c.Diverged = len(state.Planned.Forks) > 0
-		if t.Plan.Inseparable() == nil {
-			c.Running = runbook.LeftRunning(state)
-		}
-	}
-	if t.Plan.Inseparable() != nil {
-		return runbook.Secured(runbook.AfterReinstatePlan(state, runbook.Replan(t.Replan)), state.CommandConfig)
-	}
-	return runbook.Steps(state)
+// Question returns the plan, for the runbook.
+func (t *RepairPlan) Question() runbook.Question {
+	planned := &runbook.Planned{Plan: t.Plan, File: t.Out, Flags: t.flags(), Needless: t.needless(), Forks: planverdict.OpenForks(t.Forks.list, t.Plan)}
+	return runbook.Question{Verb: "repair plan", Planned: planned, Replan: runbook.Replan(t.Replan)}
 }
 
 // next says what the plan was checked for and where it is, and gives the steps.
