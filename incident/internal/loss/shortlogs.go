@@ -143,7 +143,10 @@ func (s *shortLog) forkIn(p *model.Partition, log *model.Copy) (offset int64, is
 // were fetched again, and those of the losses in held.
 func beyondKeptEnds(p *model.Partition, leader *model.Copy, held []model.Loss) (out []model.Loss, err error) {
 	var sources []*shortLog // of each loss in out
-	for _, c := range p.ReadableLive() {
+	for c := range p.ReadableCopies {
+		if c.State != replica.Live && c.State != replica.Delete { // a reassignment may have followed the start
+			continue
+		}
 		for _, s := range shortBefore(p, c) {
 			more, err := s.traces(p, leader, held)
 			if err != nil {

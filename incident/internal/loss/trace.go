@@ -328,10 +328,11 @@ func withoutSkewedTraces(p *model.Partition, log *model.Copy, forked bool, trace
 				return false
 			}
 		}
+		isOfStoppedReplica := slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.HighWatermarkKind })
+		if forked && (isOfStoppedReplica || l.Acknowledged != commitment.AckedUnknown) {
+			return false
+		}
 		if l.Acknowledged != commitment.AckedUnknown {
-			if forked {
-				return false
-			}
 			// A snapshot of a busy leader looks consistent, although producers went on writing after it was taken.
 			if w := log.Disk.Window; !w.Hot() && w.MayBeLater(w.ToMs) {
 				compare.AddUndetermined(p, log, *l.From, *l.To, acknowledgedLater)

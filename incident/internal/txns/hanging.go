@@ -235,6 +235,9 @@ func (j *hanging) precedesLostEnd(c *model.Copy, x *OpenTransaction, ms int64) b
 func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 	written := c.EpochAt(max(x.Last, x.First)) // -1 if retention has passed it
 	isCleaned := x.Batches > 0 && x.Records == 0
+	if !isCleaned && j.hasCrashedWithCoordinator(c) {
+		return "a crash"
+	}
 	if c.Log.LatestEpoch() <= written || isCleaned {
 		return ""
 	}
@@ -251,6 +254,15 @@ func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 		return "a restart of the last in-sync replica" // the metadata do not show a power cut during its shutdown
 	}
 	return ""
+}
+
+// hasCrashedWithCoordinator reports whether the only replica is down after a crash, and all of the coordinator's state is at hand.
+// The coordinator stores a transaction before its first batch is written, so it has lost one that it does not know.
+func (j *hanging) hasCrashedWithCoordinator(c *model.Copy) bool {
+	dir := c.Log.Partition.LogDir
+	_, isHot := model.SettledBeforeMs(j.p.Cluster)
+	isDown := !dir.CleanShutdown && !dir.InUse() && !isHot
+	return isDown && j.coordinator.Whole && model.StandingOf(j.p.Changes, c.Broker) == model.OnlyReplica
 }
 
 // unchangedSince reports whether neither x nor the coordinator's state of its producer was written from the time ms on.

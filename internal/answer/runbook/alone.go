@@ -197,6 +197,15 @@ func (r *runbook) startOwn() {
 
 // startOnlyNode adds the start of a node that cannot fetch what it lacks.
 func (r *runbook) startOnlyNode() {
+	if r.hasUnsaved() {
+		r.exportLost()
+		return
+	}
+	if r.restores() {
+		r.addStart(r.toStart, "Start %s.", r.nodes(r.toStart))
+		r.restore()
+		return
+	}
 	lostRecords := r.Case.Missing().Partitions > 0
 	lacksRecords := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsHole || x.EndsEarly() })
 	r.addStart(r.toStart, "%s %s.", words.If(lostRecords || lacksRecords, "If a backup has what is missing, put it back and run this again. Otherwise start", "Start"), r.nodes(r.toStart))

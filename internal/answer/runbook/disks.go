@@ -86,6 +86,11 @@ func (r *runbook) freeSpace() (ends bool) {
 	brokers = lists.Head(brokers, maxBrokerSteps) // the next list has the others, which must not count as freed
 	for _, b := range brokers {
 		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
+		how := ", with its own server.properties, get the steps that free space."
+		if r.hasAnswer() { // the operator is on that machine, and pastes each command
+			command = command[:2]
+			how = ", get the steps that free space. Add --server-properties with its file, or kafsck assumes Kafka's defaults."
+		}
 		for _, d := range b.Dirs {
 			command = append(command, words.If(d.Space.Full(), d.Origin(), "LOGDIR"))
 		}
@@ -96,7 +101,7 @@ func (r *runbook) freeSpace() (ends bool) {
 		if r.restart.ZooKeeper || r.rebuilt() != nil { // the broker's own files do not have the topics' settings
 			command, text = append(command, "METADATA"), text+" METADATA is a copy of "+words.If(r.restart.ZooKeeper, zooKeeper, kraft)+"."
 		}
-		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s, with its own server.properties, get the steps that free space.%s", b, text)
+		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s%s%s", b, how, text)
 		s.Command = visible.Command(slices.Compact(command)...)
 		s.OnBroker = true
 	}

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
@@ -88,6 +89,10 @@ func (r *runbook) settleTorn() (ends bool) {
 	s.Instead = r.offerOutage(ifClusterIsDown)
 	if r.Folder.isOnDisk() && slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
 		s.Instead = r.offerOutage("If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:")
+	}
+	if unsure := lists.Without(r.Case.TornBrokers, r.isRunning); len(unsure) == 1 && len(r.Down) == 0 && !r.Stopped {
+		s.Brokers = ids(unsure)
+		s.Instead = append(s.Instead, r.alternative("Or, if only "+unsure[0].Label()+" was down:", task.Verdict, "--down", unsure[0].Name))
 	}
 	return false
 }

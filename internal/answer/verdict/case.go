@@ -69,6 +69,8 @@ type Case struct {
 	Truncated int64
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
+	// TornBrokers are the brokers whose copies leave them undetermined.
+	TornBrokers []incident.BrokerRef
 	// TornFollowers is how many of those partitions are undetermined only in the copies of followers.
 	TornFollowers int
 	// NeedDetail is how many of those partitions are undetermined only because a bundle lacks detail.
@@ -117,6 +119,9 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	if len(p.Undetermined) > 0 {
 		if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return !u.Unreadable && !u.Uncopied }) {
 			c.TornCopies++
+			for _, u := range p.Undetermined {
+				c.TornBrokers = Union(c.TornBrokers, u.Broker)
+			}
 			c.addRequests(p)
 			if onlyFollowersAreTorn(p) {
 				c.TornFollowers++
