@@ -20,7 +20,7 @@ import (
 // isOneDisk reports whether the inputs are one broker of several, and nothing shows that the incident concerns the others.
 func (r *runbook) isOneDisk() bool {
 	c := r.Case
-	hasOthers := c.LacksReplicas() || (r.hasAnswer() && len(c.Asked.Replicas) == 0)
+	hasOthers := c.LacksReplicas() || r.hasAnswer()
 	oneOfSeveral := hasOthers && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known
 	needsNewRound := r.Metadata.Absent && r.Folder.isOnDisk() // a folder takes no further PATH
 	widerIncident := r.Stopped || r.predatesRepair() || needsNewRound
