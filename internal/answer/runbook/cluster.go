@@ -63,7 +63,8 @@ func (r *runbook) followCluster() (ends bool) {
 		r.list = append(r.list, GoOn(r.goOn("")))
 	case r.hasUnsaved():
 		r.exportLost()
-	case r.restores():
+	case r.restores() && len(a.With(incident.AskedUnled)) == 0:
+		r.abortSavedCommits()
 		r.restoreAndCheck()
 	case a.RunsElsewhere():
 		r.referToOwnDirectories()
@@ -180,6 +181,8 @@ func (r *runbook) awaitSync() {
 		r.checkLeader(holed[0], "The leader of "+holed[0].Name+" lacks offsets, so do not fetch that log again.").Optional = r.Case.Missing().Partitions == 0
 	}
 	if a.IsInSync() {
+		r.unblockConsumers()
+		r.askWhetherHanging()
 		r.removeThrottles()
 	}
 	if r.Case.Missing().Partitions > 0 {

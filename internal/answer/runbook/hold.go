@@ -53,6 +53,8 @@ func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog
 	switch {
 	case len(last) > 0 && len(brokers) == 1 && brokers[0] == last[0].Broker:
 		return "it was the last in-sync replica of " + words.Few(starts.Names(ofUsersFirst(last)), 1) + ", so a start can delete the only copy"
+	case own.Has(decision.Unmet) && !r.hasOnlyCopies():
+		return "a condition of the start does not hold"
 	case r.hasUnkept():
 		return "a start can delete records that are not saved yet"
 	case r.needsExtension() || !isOrdered:

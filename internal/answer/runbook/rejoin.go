@@ -39,11 +39,12 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 		r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
 	})
 	r.replaceVoters(disks)
-	r.adviseAfterLoss(false)
 	if r.hasAnswer() {
+		r.abortSavedCommits()
 		r.restoreAndCheck()
 		return
 	}
+	r.adviseAfterLoss(false)
 	s := r.add(steps.Inspect, "check the start", r.toStart, "Check whether the start truncated anything.")
 	s.GoOn("Add any folder of prestart --out.")
 	s.Command = r.quickVerdictOn(r.ownDirs())

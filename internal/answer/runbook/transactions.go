@@ -108,6 +108,19 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list ste
 	return list
 }
 
+// abortSavedCommits ends the committed transactions that hang, once an export has their records. kafsck-restore does that by
+// itself only for an incident's folder.
+func (r *runbook) abortSavedCommits() {
+	for _, h := range r.restart.Hanging {
+		if !h.Committed || !r.restores() || r.hasUnsaved() {
+			continue
+		}
+		s := r.add(steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s-%d at offset %d, which has lost its commit marker. The restore sends its records again. "+
+			"If the command finds no open transaction, go on.", h.Topic, h.Partition, h.First)
+		s.Command = visible.Command(kafkacmd.Abort(r.restart.Release, h.Topic, h.Partition, h.First, h.ProducerID, h.ProducerEpoch, h.CoordinatorEpoch)...)
+	}
+}
+
 // endWithTxns completes a step for a transaction of unknown outcome. find-hanging also lists a committed transaction that has
 // lost its marker, so being listed does not make an abort safe.
 const endWithTxns = "end it with the commands that kafsck txns prints. If they include an export, run that first, because the abort may hide committed records."
