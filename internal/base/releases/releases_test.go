@@ -20,7 +20,7 @@ var places = []struct{ file, mark, work string }{
 	{"conformance/pom.xml", "<kafka.version>%s.", "compare with the new classes"},
 	{"conformance/lab/pom.xml", "<kafka.version>%s.", "run the new brokers"},
 	{"conformance/lab/drill/drawing.py", `NEWEST = "%s"`, "run the drill on the new brokers"},
-	{"docs/limits.md", "after %s is judged", "state what was tested"},
+	{"docs/reference/limits.md", "after %s is judged", "state what was tested"},
 	{"README.md", "Kafka 0.9 to %s,", "state the new range"},
 }
 
