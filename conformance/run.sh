@@ -4,7 +4,7 @@
 #
 #   run.sh [--brokers] [GO-TEST-FLAG...]
 #
-# Two tests always start brokers, on forks and on repaired directories. --brokers adds
+# Four tests always start brokers: on forks, repairs, the drill and the survey. --brokers adds
 # the long ones and brokers of older releases.
 set -euo pipefail
 cd "$(dirname "$0")"

@@ -25,8 +25,12 @@ func isAsking(script []string) bool {
 	return name == askingHabit
 }
 
-// withAskingOperator gives a drawn script to this operator, who needs a cluster that runs.
+// withAskingOperator gives a drawn script to this operator, who needs a cluster that runs. It returns nil if there is no other
+// broker to ask.
 func withAskingOperator(script []string) []string {
+	if strings.Fields(script[0])[1] == "1" {
+		return nil
+	}
 	return append(slices.DeleteFunc(script, isOperatorLine), "heal all", "leave-one-down", "operator "+askingHabit)
 }
 
@@ -101,6 +105,9 @@ func eventsAt(script []string, moment string) (events []string) {
 
 // judgeAnswer applies the laws of an answer, with the truth of this moment.
 func (o *operator) judgeAnswer(args []string, out historytest.Output) error {
+	if !slices.Contains(args, address) {
+		return nil // wantAddress has judged the step that has led here.
+	}
 	if err := o.wantAddress(out); err != nil {
 		return err
 	}

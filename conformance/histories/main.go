@@ -154,7 +154,9 @@ func seedTrials(bounds []string) ([]*trial, error) {
 		if bounds[1] != "" {
 			t.script = withAskingOperator(t.script)
 		}
-		trials = append(trials, t)
+		if t.script != nil {
+			trials = append(trials, t)
+		}
 	}
 	return trials, nil
 }
