@@ -18,6 +18,7 @@ var oneBrokerClusters = []struct {
 	{name: "single", libs: "lab", port: "20920", flags: []string{"--single"}},
 	{name: "dynamic", libs: "lab", port: "20900", flags: []string{"--dynamic"}},
 	{name: "controller", libs: "lab", port: "20910", flags: []string{"--controller"}},
+	{name: "two-disks", libs: "lab", port: "20910", flags: []string{"--two-disks"}, needsAddress: true},
 	{name: "secured", libs: "lab", port: "20940", flags: []string{"--secured"}, needsAddress: true},
 	{name: "zookeeper", libs: "lab-3.9.1", port: "20950", flags: []string{"--zookeeper"}},
 }

@@ -1,4 +1,4 @@
-"""python3 -m onebroker KAFSCK LIBS WORK PORT [--zookeeper | --single | --dynamic | --controller] [--ask [--secured]] [INCIDENT...]
+"""python3 -m onebroker KAFSCK LIBS WORK PORT [--zookeeper | --single | --dynamic | --controller] [--ask [--secured | --two-disks]] [INCIDENT...]
 
 Plays the incidents one after another on a cluster under traffic. After each, the broker leads, and must serve every
 acknowledged record that an intact batch held. With --ask, kafsck asks the cluster through the kafsck-restore beside it."""
@@ -11,7 +11,7 @@ from kafkalab import Cluster
 from secured import Security
 from zookeeper import ZooKeeperCluster
 
-from onebroker import incidents
+from onebroker import asked_incidents, incidents
 from onebroker.asking import AskingOperator
 from onebroker.operator import Operator
 from onebroker.scene import SICK, Scene
@@ -61,9 +61,12 @@ def play_asking(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
     operator.recover()
     assert not scene.remedies, "no step has checked these conditions"
     assert scene.expected_advice in " ".join(operator.texts)
-    assert operator.has_started != (incident in incidents.HELD_BACK)
+    held_back = incidents.HELD_BACK | asked_incidents.HELD_BACK
+    assert operator.has_started != (incident in held_back)
+    if incident in incidents.ORDINARY + asked_incidents.ONE_COMMAND:
+        assert (operator.commands, operator.checks) == (1, 0), (operator.commands, operator.checks)
     if not operator.has_started:
-        incidents.HELD_BACK[incident](scene)
+        held_back[incident](scene)
     elif incident is incidents.flipped_bit and len(scene.nodes) == 1:  # no other replica had that batch
         assert operator.result == "LOST", operator.result
     elif incident is incidents.hidden_topic:
@@ -78,6 +81,8 @@ def play_asking(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
     if scene.all_disks:
         operator.check_losses()
         operator.check_read_once("pair")
+    for cleanup in reversed(scene.cleanups):
+        cleanup()
     row = f"| {incident.__name__} | {operator.commands} | {operator.checks} | {operator.result or 'held back'} |"
     print(row, flush=True)
     return row
@@ -96,15 +101,22 @@ def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
         lab = ZooKeeperCluster(work, libs, port=int(port), controller=9, config=config, quiet=True)
         chosen = incidents.WITH_ZOOKEEPER
     else:
-        controller = 9 if "--controller" in words else None
-        lab = Cluster(work, libs, nodes=nodes, port=int(port), config=config, quiet=True, controller=controller, dynamic="--dynamic" in words)
+        has_two_disks = "--two-disks" in words
+        controller = 9 if "--controller" in words or has_two_disks else None
+        dirs = 2 if has_two_disks else 1
+        lab = Cluster(work, libs, nodes, int(port), dirs, config, quiet=True, controller=controller, dynamic="--dynamic" in words)
         chosen = next((incidents.BY_FLAG[word] for word in words if word in incidents.BY_FLAG), incidents.WITH_KRAFT)
     security = Security(lab) if "--secured" in words else None
     if security:
         chosen = incidents.SECURED
+    elif "--two-disks" in words:
+        chosen = asked_incidents.WITH_TWO_DISKS
+    elif "--ask" in words and "--controller" in words:
+        chosen = [*asked_incidents.WITH_CONTROLLER, *chosen]
     elif "--ask" in words and chosen is incidents.WITH_KRAFT:
         chosen = [*incidents.ONLY_ASKED, *chosen]
     chosen = [incident for incident in chosen if incident.__name__ in words] or chosen
+    scene = None
     try:
         lab.up()
         if security:
@@ -118,6 +130,8 @@ def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
         print(f"| Incident | Commands | {columns} |", *rows, "PASSED", sep="\n")
     finally:
         lab.down()
+        if scene:
+            scene.unmount()
 
 
 if len(sys.argv) < 5:

@@ -3,10 +3,12 @@
 import json
 import re
 import shlex
+import time
 from pathlib import Path
 
+from onebroker import conditions
 from onebroker.operator import Line, Operator
-from onebroker.scene import SICK, Scene
+from onebroker.scene import ANY_CONDITION, SICK, Scene
 
 MAX_ROUNDS = 8
 
@@ -23,7 +25,8 @@ class AskingOperator(Operator):
             self.connection = ["--bootstrap-server", scene.security.bootstrap(), "--command-config", "client.properties"]
 
     def filled(self, command: str) -> str:
-        return super().filled(command.replace("HOST:9092", self.connection[1]))
+        assert "HOST:9092" not in command, "a step lacks the address of its run"
+        return super().filled(command)
 
     def recover(self) -> int:
         """Begin with the repair, unless the broker runs and only the verdict can say whether to stop it."""
@@ -31,8 +34,8 @@ class AskingOperator(Operator):
         screen = self.run(*own)
         print(screen, flush=True)
         self.lost = self.lines("loss", "loss", *own) if self.scene.all_disks else []
-        has_files = any(self.scene.data.iterdir())
-        self.follow(self.go_on(["repair", *own] if has_files and not self.scene.lab.alive(SICK) else own))
+        assert self.scene.expected_name in screen
+        self.follow(self.go_on(own if self.scene.lab.alive(SICK) else ["repair", *own]))
         if self.has_started and not self.result:
             self.await_verdict(own)
         return screen.count("\n")
@@ -47,7 +50,8 @@ class AskingOperator(Operator):
             if step["kind"] == "add-input":
                 break
             if step["continues"]:
-                self.scene.remedies.pop(step.get("condition", {}).get("kind", ""), lambda: None)()
+                if "condition" in step and not self.cure(step):
+                    break
                 steps = self.go_on(words[1:])
             elif step["kind"] == "restore":
                 self.restore(words[1:])
@@ -55,6 +59,15 @@ class AskingOperator(Operator):
                 self.await_verdict(words[1:])
             elif not step.get("optional") or (self.scene.was_deleted_by_hand and "mv --" in step["command"]):
                 self.take(step)
+
+    def cure(self, step: Line) -> bool:
+        """Remove the cause for which a step waits, and report whether another try can help."""
+        remedies = self.scene.remedies
+        if remedy := remedies.pop(step["condition"]["kind"], None) or remedies.pop(ANY_CONDITION, None):
+            remedy()
+            return True
+        time.sleep(2)
+        return self.texts.count(step["text"]) < MAX_ROUNDS
 
     def go_on(self, words: list[str]) -> list[Line]:
         if self.has_started:
@@ -76,6 +89,10 @@ class AskingOperator(Operator):
     def take(self, step: Line) -> None:
         if step["text"].startswith("As a user who may see all topics"):
             self.checks += 1
+        elif (step["command"] or "").startswith("kafka-configs.sh "):
+            for command in self.filled(step["command"]).split(" && "):
+                tool, *words = shlex.split(command)
+                conditions.output(self.scene, tool, words)
         else:
             super().take(step)
 
@@ -93,7 +110,7 @@ class AskingOperator(Operator):
 
         self.scene.lab.until("the verdict to show the broker in sync", has_caught_up, 120, 2)
         print(self.after_start, flush=True)
-        self.result = re.split("[^A-Z? ]", self.after_start)[0].strip()
+        self.result = re.split("[^A-Z? ]", self.after_start)[0].strip().removeprefix("QUICK ")
         self.follow(self.lines("step", *words))
 
     def check_losses(self) -> None:

@@ -9,6 +9,7 @@ from typing import Any
 from onebroker.scene import SICK, Scene
 
 TOOLS = {
+    "kafka-configs.sh": "ConfigCommand",
     "kafka-topics.sh": "TopicCommand",
     "kafka-metadata-quorum.sh": "MetadataQuorumCommand",
     "kafka-log-dirs.sh": "LogDirsCommand",

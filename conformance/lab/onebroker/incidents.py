@@ -317,6 +317,8 @@ HELD_BACK: dict[Incident, Incident] = {short_last_replica: follower_first}
 WITH_ZOOKEEPER: list[Incident] = [checkpoints, power_cut, flipped_bit, oldest_segment]
 # These are played only with --ask.
 ONLY_ASKED: list[Incident] = [leader_has_passed, recreated_topic]
+# With --ask, these get their start from one command, and without a check by eye.
+ORDINARY: list[Incident] = [kill, clean_stop, middle_segment, oldest_segment]
 SECURED: list[Incident] = [flipped_bit, hidden_topic]
 BY_FLAG: dict[str, list[Incident]] = {
     "--single": [kill, power_cut, metadata_tail, flipped_bit],

@@ -68,11 +68,12 @@ class Operator:
     def repair(self, words: list[str]) -> list[Line]:
         """Answer every question of kafsck repair with yes, for which a pipe needs flags."""
         self.commands += 1
-        actions = self.lines("repair-plan", *words, "--dry-run")[0]["actions"]
+        actions = [action for plan in self.lines("repair-plan", *words, "--dry-run") for action in plan["actions"]]
         kinds = {action["kind"] for action in actions if action.get("confirm")}
         return self.lines("step", *words, "--yes", *(f"--confirm={kind}" for kind in kinds))
 
     def start(self) -> None:
+        self.scene.before_start()
         self.scene.start(SICK)
         self.scene.after_start()
         self.scene.wait_in_sync()

@@ -2,6 +2,7 @@
 
 import functools
 import json
+import subprocess
 import threading
 from collections.abc import Callable
 from pathlib import Path
@@ -12,6 +13,7 @@ from secured import Security
 SICK = 2
 REPLICATED = ("orders", "users", "payments")
 SOLO = "solo"  # its only replica is on the sick broker
+ANY_CONDITION = "any"  # the key of a remedy for the first step that waits
 
 
 class Scene:
@@ -25,6 +27,7 @@ class Scene:
         self.destroyed = b""  # what a fault has taken from the last copy
         self.idle: list[str] = []  # the further topics, whose records are not checked
         self.receipts: list[Path] = []  # of the restores so far
+        self.is_mounted = False  # a volume on the sick broker's directory
         self.reset()
         self.rounds = 0
         self.turn = threading.Lock()
@@ -43,9 +46,22 @@ class Scene:
         """Drop what the last incident has arranged."""
         self.was_deleted_by_hand = False
         self.remedies: dict[str, Callable[[], None]] = {}  # for the kinds of conditions that must not hold at first
+        self.before_start: Callable[[], None] = lambda: None
         self.after_start: Callable[[], None] = lambda: None
+        self.cleanups: list[Callable[[], None]] = []  # the last one is called first
         self.expected_advice = ""
+        self.expected_name = ""  # of what the first screen has to mention
+        self.old_disk: Path | None = None
         self.all_disks: Path | None = None  # copies from before the start
+
+    def delete_topic(self, topic: str) -> None:
+        self.lab.call("deleteTopic", topic=topic)
+        self.topics = [name for name in self.topics if name != topic]
+
+    def unmount(self) -> None:
+        if self.is_mounted:
+            subprocess.run(["umount", self.data], check=True)
+            self.is_mounted = False
 
     def write(self, client: Client, topic: str, count: int) -> None:
         """Write records with values and keys of their own. Those of a transaction count only after its commit."""
