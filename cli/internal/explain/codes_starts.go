@@ -16,12 +16,14 @@ var startGroups = []group{
 		{"space-free", "The log directory has room for the leaders' logs of the partitions that are fetched again."},
 		{"ends-kept", "kafsck prestart has kept all records that the start can truncate."},
 		{"steps-taken", "The other steps before the start have been taken."},
+		{"back-in-sync", "After a start: the partitions have a leader, and this broker is in their ISR."},
 		{"others-in-sync", "Before a stop: every partition has another broker in its ISR."},
 		{"quorum-stands", "Before a stop: the other voters that follow the leader are a majority."},
 	}},
 	{"which partitions may lack a leader before a start", "decision.Exception", []entry{
 		{"only-replica", "Those that have no other replica."},
 		{"only-in-sync", "Those that have no other in-sync replica."},
+		{"only-on-dead", "Those that no running broker has."},
 	}},
 	{"why a node stays stopped", "decision.Obstacle", []entry{
 		{"filtered", "Only some partitions were judged."},
@@ -50,6 +52,8 @@ var startGroups = []group{
 		{"no-quorum", "Most voters are dead."},
 		{"election", "In every order of starts, Kafka may elect a replica that lacks records."},
 		{"damaged-leader", "A replica that may lead would be truncated at its damage."},
+		{"unsaved", "A start can delete records that are neither kept nor exported."},
+		{"rebuilt-node", "The node is to start on rebuilt metadata, and is not among the inputs."},
 		{"earlier-step", "The result of an earlier step has to be judged first."},
 		{"last-copy", "The start would truncate lost records that are neither kept nor exported."},
 		{"unmet-condition", "The running cluster shows that a condition of the start does not hold."},

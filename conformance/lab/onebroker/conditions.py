@@ -52,6 +52,8 @@ def holds(scene: Scene, condition: dict[str, Any], shown: str) -> bool:
         case "partitions-led":
             column = {"only-replica": "Replicas", "only-in-sync": "Isr"}.get(condition.get("except", ""))
             return all(name in names or (column and row[column] == str(SICK)) for name, row in rows.items())
+        case "back-in-sync":
+            return all(rows[name]["Leader"].isdigit() and str(SICK) in rows[name]["Isr"].split(",") for name in names)
         case "others-in-sync":
             return all(set(row["Isr"].split(",")) - {str(SICK), ""} for row in rows.values())
         case "another-leads":

@@ -32,7 +32,10 @@ func (r *runbook) hasAnswer() bool { return r.Case.Asked.Survey != nil }
 
 // OfferCluster returns the line that offers to test the conditions of some steps, or "".
 func OfferCluster(list steps.List, c Commands) string {
-	asksCluster := func(s steps.Step) bool { return s.Condition != nil && strings.Contains(s.Command, kafkacmd.Connection) }
+	asksCluster := func(s steps.Step) bool {
+		isOfOneBroker := s.Condition != nil && s.Condition.Except != decision.OnlyOnDead
+		return isOfOneBroker && strings.Contains(s.Command, kafkacmd.Connection)
+	}
 	hasFolder := c.Folder != nil && c.Folder.isOnDisk()
 	if len(c.Bundles) > 0 || hasFolder || !slices.ContainsFunc(list, asksCluster) {
 		return ""
@@ -175,7 +178,8 @@ func (r *runbook) awaitSync() {
 		for _, x := range a.Uncompared() {
 			names = append(names, x.Name)
 		}
-		r.addCheck("check the ISR", r.describeLogs(names), "As a user who may see all topics, check that this shows a Leader of %s, and %s in Isr.", words.Few(names, examples), a.Broker.Name)
+		r.addCheck("check the ISR", r.describeLogs(names), "As a user who may see all topics, check that this shows a Leader of %s, and %s in Isr.", words.Few(names, examples), a.Broker.Name).
+			Condition = &decision.Condition{Kind: decision.BackInSync, Partitions: names}
 	}
 	if holed := a.WithHoleInLeader(); len(holed) > 0 && len(a.Stuck()) == 0 {
 		r.checkLeader(holed[0], "The leader of "+holed[0].Name+" lacks offsets, so do not fetch that log again.").Optional = r.Case.Missing().Partitions == 0

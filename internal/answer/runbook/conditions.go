@@ -74,6 +74,10 @@ func fewTopics(partitions []string) (topics []string) {
 }
 
 func (r *runbook) checkPartitionsLed(b incident.BrokerRef, c decision.Condition) *steps.Step {
+	if c.Except == decision.OnlyOnDead {
+		return r.addCheck("check that the partitions have leaders", r.describe("--unavailable-partitions"),
+			"Continue only when this prints no partition that a running broker has, or Kafka may elect an empty broker.")
+	}
 	var allowed []string
 	if c.Except != "" {
 		allowed = append(allowed, fmt.Sprintf(`lines with "%s: %s" alone`, words.If(c.Except == decision.OnlyInSync, "Isr", "Replicas"), b.Name))

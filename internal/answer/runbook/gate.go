@@ -22,6 +22,11 @@ func (r *runbook) judgement() *starts.Judgement {
 	f := starts.Facts{Case: r.Case, Metadata: &r.Metadata, IsOneDisk: r.isOneDisk(), IsFiltered: r.Unfiltered != "", LacksPartitions: r.LacksPartitions,
 		HasUnreadPaths: len(r.UnreadPaths) > 0, IsDenied: r.IsDenied, Dead: r.Dead}
 	f.HasUnsaved = r.hasOnlyCopies()
+	f.HasUnkept = len(r.unkept()) > 0
+	f.HasUnexported = r.hasUnsaved()
+	f.LacksDecisiveDisk = len(r.decisiveDisks()) > 0
+	f.UnseenSinceRebuild = r.unseenSinceRebuild()
+	f.Retired = ids(lists.Filter(verdict.BrokerRefs(r.restart.Dead...), r.isRetired))
 	f.Kept = r.Online.Kept
 	f.MovesToOtherDisk = r.Online.MovesToOtherDisk
 	if r.Planned != nil {
@@ -38,7 +43,8 @@ func (r *runbook) obstacles() starts.Obstacles { return r.judgement().Obstacles 
 // take is the gate of every start. It reports whether the disks, as they are, and the steps of a route show that the start of
 // some nodes destroys no record that is not saved.
 func (r *runbook) take(route starts.Route, nodes ...incident.BrokerRef) bool {
-	if r.list.Has(steps.Plan, steps.Repair) || !r.judgement().Allows(route, nodes...) {
+	awaitsResult := r.list.Has(steps.Plan, steps.Repair) || (route == starts.AllDisks && r.waitsForEvidence())
+	if awaitsResult || len(r.unremoved) > 0 || !r.judgement().Allows(route, nodes...) {
 		return false
 	}
 	r.route = route
@@ -59,21 +65,21 @@ func (r *runbook) addStart(brokers []incident.BrokerRef, format string, args ...
 	return s
 }
 
-// refuseStart ends the list with the first obstacle that a route leaves, and for which no earlier stage had a step.
-func (r *runbook) refuseStart(route starts.Route) (ends bool) {
-	left := r.obstacles().For(r.toStart...).After(route)
-	switch {
-	case r.holdForCluster(), r.correctFinding(decision.Finding, decision.MetadataRefetch):
-	case left.Has(decision.Unread, decision.MissingDirectory, decision.Denied):
-		r.addUnread()
-	case left.Has(decision.Filtered):
-		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were judged, so the start is not checked. Get the remaining steps from all of them.")
-		s.Command = r.Unfiltered
-		s.Continues = true
-	case len(left) > 0:
-		r.add(steps.Manual, "decide on the start", r.toStart, "These inputs do not prove that a start is safe (%s). Give kafsck all log directories of all nodes.", left[0].Kind)
+// findUnremoved returns the obstacles to a cluster's starts that no step of its finished list removes. The gate opens before
+// those steps exist, so only this shows that they do.
+func (r *runbook) findUnremoved(list steps.List) starts.Obstacles {
+	due := steps.List(lists.Without(list, func(s steps.Step) bool { return s.IsLater }))
+	first := slices.IndexFunc(due, func(s steps.Step) bool { return s.Kind == steps.Start })
+	if first < 0 || !r.route.IsOfCluster() {
+		return nil
 	}
-	return true
+	taken := starts.Steps{
+		Keeps:     due[:first].Has(steps.Keep) || r.needsNoFolder(),
+		Exports:   due[:first].Has(steps.Save) || r.exportsLater,
+		Formatted: due.Brokers(steps.Format),
+		Started:   due.Brokers(steps.Start),
+	}
+	return r.judgement().Unremoved(r.route, taken, r.toStart...)
 }
 
 // withDecisions puts the decision on each node into the step that starts it or, if there is none, keeps it stopped.

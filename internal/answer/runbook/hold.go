@@ -46,18 +46,18 @@ func (r *runbook) startCost() string {
 	return "A start now can " + words.List(costs) + words.If(isChecked, ".", ". More may be at risk.")
 }
 
-// whyStopped gives the main reason against the start of some brokers. last are the logs of a last in-sync replica.
+// whyStopped words the main reason of the decision on some brokers. A harm that is certain comes before a doubt. last are the logs
+// of a last in-sync replica.
 func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog) string {
 	own := r.obstacles().For(brokers...)
-	_, _, isOrdered := r.restart.StartOrder()
 	switch {
 	case len(last) > 0 && len(brokers) == 1 && brokers[0] == last[0].Broker:
 		return "it was the last in-sync replica of " + words.Few(starts.Names(ofUsersFirst(last)), 1) + ", so a start can delete the only copy"
 	case own.Has(decision.Unmet) && !r.hasOnlyCopies():
 		return "a condition of the start does not hold"
-	case r.hasUnkept():
+	case own.Has(decision.Unsaved) && r.hasUnkept():
 		return "a start can delete records that are not saved yet"
-	case r.needsExtension() || !isOrdered:
+	case own.Has(decision.Election) || r.needsExtension():
 		return "Kafka can elect a replica that lacks records"
 	case own.Has(decision.NewDisk, decision.EmptyDisk):
 		return "a log directory is empty"
@@ -68,7 +68,11 @@ func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog
 	case len(r.repaired()) > 0 || own.Has(decision.Repair):
 		return "the files need a repair first"
 	}
-	return "nothing proves yet that a start is safe"
+	weightiest := r.judgement().Weightiest(brokers...)
+	if r.exportsLater { // the folder has those records
+		weightiest = weightiest.Without(decision.Unsaved)
+	}
+	return mainReason(weightiest)
 }
 
 func (r *runbook) hasUnkept() bool { return len(r.unkept()) > 0 || (r.hasUnsaved() && !r.exportsLater) }

@@ -33,6 +33,16 @@ func Steps(s State) steps.List { return afterLostFound(s, stepsOfPhase(s)) }
 
 func stepsOfPhase(s State) steps.List {
 	r := newRunbook(s)
+	list := r.build()
+	if left := r.findUnremoved(list); len(left) > 0 {
+		r = newRunbook(s)
+		r.unremoved = left
+		return r.build()
+	}
+	return list
+}
+
+func (r *runbook) build() steps.List {
 	if r.Planned == nil && !r.predatesRepair() {
 		r.Planned = r.Pending
 	}
@@ -53,7 +63,7 @@ func stepsOfPhase(s State) steps.List {
 		return r.withDecisions(r.repairWithoutBroker())
 	case r.isIncident():
 		r.toStart = r.downOrRepaired()
-	case s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb):
+	case r.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, r.Verb):
 		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
 	case r.orderMatters():
 		r.toStart = r.downOrRepaired()

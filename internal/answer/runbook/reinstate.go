@@ -129,7 +129,7 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 	return nodes
 }
 
-// unseenSinceRebuild returns the nodes that are to start on rebuilt metadata, and are not among the inputs.
+// unseenSinceRebuild returns the nodes that have a part of rebuilt metadata, and are not among the inputs.
 func (r *runbook) unseenSinceRebuild() []incident.BrokerRef {
 	p := r.rebuilt()
 	if p == nil {
@@ -137,15 +137,13 @@ func (r *runbook) unseenSinceRebuild() []incident.BrokerRef {
 	}
 	return lists.Filter(changedBy(p), func(b incident.BrokerRef) bool {
 		hasRow := slices.ContainsFunc(r.Nodes, func(n nodes.Node) bool { return n.Broker == b })
-		isAbsent := !hasRow || slices.Contains(r.Case.Seen.Absent, b.ID)
-		return isAbsent && slices.Contains(r.toStart, b)
+		return !hasRow || slices.Contains(r.Case.Seen.Absent, b.ID)
 	})
 }
 
 // addRebuiltNodes asks for those nodes. A controller whose patch was skipped has no directory to collect, so its absence
 // is the only sign of that.
-func (r *runbook) addRebuiltNodes() {
-	unseen := r.unseenSinceRebuild()
+func (r *runbook) addRebuiltNodes(unseen []incident.BrokerRef) {
 	r.addDisks(unseen, "cannot start without "+words.Plural(len(unseen), "its part", "their parts")+" of the rebuild")
 	r.list[len(r.list)-1].Text += " If a patch was skipped, apply it first."
 }

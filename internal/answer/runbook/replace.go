@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -62,7 +63,7 @@ func (r *runbook) replaceDead() {
 		return
 	}
 	if r.electsBest() { // those steps wait only for the partitions in which the leader matters
-		r.list = append(r.list, Inspect("Continue only when this prints no partition that a running broker has, or Kafka may elect an empty broker.", r.describe("--unavailable-partitions")))
+		r.checkConditions(incident.BrokerRef{}, decision.Condition{Kind: decision.PartitionsLed, Except: decision.OnlyOnDead})
 	}
 	var before, after string
 	first := len(r.list)

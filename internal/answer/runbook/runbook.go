@@ -121,6 +121,8 @@ type runbook struct {
 	judged  *starts.Judgement
 	// route is the one on which the gate has opened.
 	route starts.Route
+	// unremoved are the obstacles that a first attempt at this list has left. They keep the gate shut.
+	unremoved starts.Obstacles
 	// isOnOneMachine is set if the steps concern one broker, and keep what is in danger on its machine.
 	isOnOneMachine bool
 	// namesAside is set once a step has explained that placeholder.

@@ -46,74 +46,14 @@ func (r *runbook) checkStart() (ends bool) {
 		}
 		return !r.restores() && r.addLateEvidence()
 	}
-	if r.forbidsStart() || r.endOnDamagedLeader() || r.stopEarlyStarts() {
-		return true
-	}
 	route := starts.AllDisks
 	if r.electsBest() {
 		route = starts.ChosenLeaders
 	}
-	return !r.take(route, r.toStart...) && r.refuseStart(route)
-}
-
-// forbidsStart adds the step that removes the first obstacle to a start, and reports whether there is one.
-func (r *runbook) forbidsStart() bool {
-	x := r.restart
-	switch left := r.obstacles().After(starts.AllDisks); {
-	case len(r.unseenSinceRebuild()) > 0 && !r.waitsForEvidence():
-		r.addRebuiltNodes()
-	case r.electsBest() && len(r.decisiveDisks())+len(x.Unchecked)+r.Case.Unread == 0:
-		return false // the prediction for each leader checks the steps of electBest
-	case r.waitsForEvidence():
-	case left.Has(decision.Filtered):
-		r.refuseStart(starts.AllDisks)
-	case left.Has(decision.OlderShards):
-		r.add(steps.Inspect, "run the shards again", r.toStart, "These shards are from an earlier release, and do not show what a start loses. Run them again with this one.")
-	case left.Has(decision.Unread, decision.MissingDirectory):
-		r.addUnread()
-	case left.Has(decision.UncheckedDisks):
-		r.addDisks(verdict.BrokerRefs(x.Unchecked...), words.Plural(len(x.Unchecked), "decides", "decide")+" what the start truncates")
-	case r.Case.LacksReplicas() && r.Case.Seen.WithoutMetadata:
-		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again. They decide what the start truncates.").
-			Instead = r.rebuildOnlyNode()
-	case left.Has(decision.NoMetadata):
-		r.addMetadata()
-	case left.Has(decision.NoQuorum):
-		r.add(steps.AddInput, "add the metadata", nil, "Most of the controllers are dead. Run this again on the nodes of this cluster alone, with their metadata logs.")
-	case left.Has(decision.Election) && len(x.NoDirectory) > 0:
-		r.giveDirectories()
-	case left.Has(decision.Election):
-		s := ToElections(&r.Commands)
-		s.Command = r.goOn("predict", "leader", "--out", r.Out(electionsDir))
-		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text
-		if r.Elections != nil && !r.Elections.Needed() { // the prediction has no advice either
-			s = steps.Step{Kind: steps.Manual, Title: s.Title, Text: "Kafka may elect a replica that lacks records, and these inputs do not show how to prevent that. Name the leaders with --leader PARTITION=ID, and run kafsck again."}
-		}
-		s.Brokers = ids(r.toStart)
-		r.list = append(r.list, s)
-	default:
-		return false
+	if !r.take(route, r.toStart...) {
+		return r.refuseStart(route)
 	}
-	return true
-}
-
-// giveDirectories ends the list with the steps for the first broker that may be elected without a replica's directory.
-func (r *runbook) giveDirectories() {
-	const maxNamed = 30
-	broker := r.restart.NoDirectory[0].Broker
-	var partitions []string
-	for _, x := range r.restart.NoDirectory {
-		if x.Broker == broker {
-			partitions = append(partitions, x.Partition)
-		}
-	}
-	node := verdict.BrokerRefs(broker)
-	hasNewDisk := len(r.formatNewDisks(node)) > 0 // with the copies, the disk would no longer be seen as empty
-	r.add(steps.Manual, "give each replica its directory", node,
-		"Broker %d has no directory of %s. If Kafka elects it, the other replicas are emptied. %s each such directory to %s from the longest replica, which kafsck epochs shows, and take new copies. "+
-			"A directory does not include its log start, so that broker can serve records which a client had deleted.",
-		broker, words.Some(partitions, maxNamed), words.If(hasNewDisk, "Copy", "If one of its disks was left out, add that. Otherwise copy"), words.If(hasNewDisk, "its new disk", "it"))
-	r.runAgain()
+	return r.stopEarlyStarts()
 }
 
 // stopEarlyStarts ends the list if a broker that must not be elected has started already. It can lead as soon as the
@@ -126,34 +66,6 @@ func (r *runbook) stopEarlyStarts() (ends bool) {
 	}
 	r.add(steps.Stop, "stop "+narrate.Brokers(early), early, "Stop %s, or Kafka may elect a replica that lacks records once the others start.", narrate.Brokers(early))
 	return r.copyAndRunAgain("--down", words.Join(ids(early), ","))
-}
-
-// endOnDamagedLeader ends the list if a replica that may lead has damaged bytes inside its log. Its start can drop the
-// intact batches after them, and the other replicas then drop those too.
-func (r *runbook) endOnDamagedLeader() (ends bool) {
-	var partitions []string
-	var brokers []incident.BrokerRef
-	for _, x := range r.obstacles().Of(decision.DamagedLeader) {
-		if slices.Contains(r.toStart, x.Broker) {
-			partitions = lists.AppendNew(partitions, x.Log.Name)
-			brokers = verdict.Union(brokers, x.Broker)
-		}
-	}
-	if len(partitions) == 0 {
-		return false
-	}
-	s := r.add(steps.Manual, "repair the damage", brokers, "A start can truncate %s at the damage, with all intact records after it, and ", words.Few(partitions, examples))
-	if len(r.Bundles) > 0 {
-		s.Text += "bundles are not enough to repair that. On " + narrate.Brokers(brokers) + ", run kafsck repair plan on the log directories together with the bundles of any other nodes, and apply that plan."
-	} else {
-		s.Text += "no repair has removed that damage."
-		s.Instead = []steps.Alternative{
-			r.alternative("To give up only the damaged batches, plan that repair, and confirm its actions:", task.Plan, "--out", r.Out(planFile)),
-			{Text: "Or combine the intact batches of all copies, which needs space for the result:", Command: r.Again("salvage")},
-		}
-		s.Instead[0].Command = r.goOn("repair", "plan", "--out", r.Out(planFile))
-	}
-	return r.copyAndRunAgain()
 }
 
 func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }

@@ -47,7 +47,7 @@ func (f Facts) judgeAgain(old Obstacles) (l Obstacles) {
 
 // Allows reports whether the steps of a route remove every obstacle to the start of some nodes.
 func (j *Judgement) Allows(route Route, nodes ...incident.BrokerRef) bool {
-	return route != NoRoute && len(j.Obstacles.For(nodes...).After(route)) == 0
+	return route != NoRoute && len(j.Left(route, nodes...)) == 0
 }
 
 // Decide returns the decision on a node. route is NoRoute if its start has to wait for newer evidence, and conditions are those
@@ -68,12 +68,32 @@ func (j *Judgement) Decide(node incident.BrokerRef, route Route, conditions []de
 	return d
 }
 
-// reasons sums up the obstacles of a node. On one disk, those that its conditions would remove are no reason.
-func (j *Judgement) reasons(node incident.BrokerRef) (list []decision.Reason) {
-	own := j.Obstacles.For(node)
+// Against returns the obstacles that are the reasons of the decision on some nodes. On one disk, those that its conditions would
+// remove are no reason.
+func (j *Judgement) Against(nodes ...incident.BrokerRef) Obstacles {
+	own := j.Obstacles.For(nodes...)
 	if left := own.After(OneDisk); j.facts.IsOneDisk && len(left) > 0 {
-		own = left
+		return left
 	}
+	return own
+}
+
+// Weightiest returns those of Against that the other disks have not shown to be harmless. If none is left, it returns the loss
+// and the divergence, which the earlier steps are for.
+func (j *Judgement) Weightiest(nodes ...incident.BrokerRef) Obstacles {
+	own := j.Against(nodes...)
+	if j.facts.Case.LacksReplicas() {
+		return own
+	}
+	if standing := j.standing(AllDisks, nodes); len(standing) > 0 {
+		return standing
+	}
+	return own.Of(decision.Loss, decision.Divergence, decision.Undetermined, decision.Refetch, decision.Repair)
+}
+
+// reasons sums up the obstacles of a node.
+func (j *Judgement) reasons(node incident.BrokerRef) (list []decision.Reason) {
+	own := j.Against(node)
 	type key struct {
 		kind decision.Obstacle
 		code string

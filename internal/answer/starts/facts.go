@@ -28,6 +28,15 @@ type Facts struct {
 	LacksPartitions, HasUnreadPaths, IsDenied bool
 	// Dead are the nodes whose disks are gone for good.
 	Dead []int32
+	// Retired are those of them whose place other controllers have taken.
+	Retired []int32
+	// LacksDecisiveDisk is set if a broker that is not among the inputs may have the last copy of some records.
+	LacksDecisiveDisk bool
+	// UnseenSinceRebuild are the nodes with a part of rebuilt metadata that are not among the inputs.
+	UnseenSinceRebuild []incident.BrokerRef
+	// HasUnkept is set if some replica lacks records that are neither kept nor exported, and HasUnexported if a leader lacks
+	// records that no export has.
+	HasUnkept, HasUnexported bool
 	// HasUnsaved is set if the running cluster lacks records that are neither kept nor exported.
 	HasUnsaved bool
 	Kept       Kept

@@ -104,6 +104,10 @@ func (f Facts) inCluster() (l Obstacles) {
 	l.addIf(len(x.Forked) > 0 || x.NeedsMoreThanStart, decision.Divergence)
 	l.addIf(!x.HasQuorumWithout(func(int32) bool { return false }), decision.NoQuorum)
 	l.addIf(!isOrdered, decision.Election)
+	l.addIf(f.HasUnkept || f.HasUnexported, decision.Unsaved)
+	for _, b := range f.UnseenSinceRebuild {
+		l = append(l, Obstacle{Kind: decision.RebuiltNode, Broker: b})
+	}
 	for _, d := range x.DamagedLeaders {
 		log := &verdict.OwnLog{ElectedPartition: incident.ElectedPartition{Name: d.Partition}}
 		l = append(l, Obstacle{Kind: decision.DamagedLeader, Broker: d.Broker, Log: log})

@@ -3,7 +3,9 @@ package starts
 import (
 	"slices"
 
+	"kafsck/incident"
 	"kafsck/internal/base/decision"
+	"kafsck/internal/base/lists"
 )
 
 // Route is a way to a start. Each has its own proof that the start destroys no record's last copy.
@@ -27,21 +29,25 @@ const (
 
 // ofOtherReplicas are the obstacles that only concern what the replicas do to each other.
 var ofOtherReplicas = []decision.Obstacle{decision.UnseenReplicas, decision.UncheckedDisks, decision.NoMetadata, decision.Undetermined,
-	decision.Loss, decision.Divergence, decision.NoQuorum, decision.Election, decision.DamagedLeader, decision.OlderShards}
+	decision.Loss, decision.Divergence, decision.NoQuorum, decision.Election, decision.DamagedLeader, decision.OlderShards, decision.Unsaved, decision.RebuiltNode}
 
-// ofEarlierPhases are the obstacles that the phases before the start of a cluster have dealt with. They have asked for the
-// disks that matter, compared the replicas, kept or exported the records, and repaired the files.
-var ofEarlierPhases = []decision.Obstacle{decision.UnseenReplicas, decision.UnexaminedLogs, decision.OtherDisks, decision.OwnMetadata, decision.Undetermined,
-	decision.Loss, decision.Divergence, decision.DeadNode, decision.Repair, decision.Refetch, decision.Comparison, decision.NewDisk, decision.FullDisk}
-
-// removes has the obstacles that the steps of each route remove.
+// removes has the obstacles that the steps of each route for one node remove. cluster.go has those of the other routes.
 var removes = map[Route][]decision.Obstacle{
 	OneDisk:       slices.Concat(ofOtherReplicas, []decision.Obstacle{decision.MissingDirectory, decision.Refetch, decision.MetadataRefetch, decision.NewDisk}),
 	OnlyNode:      ofOtherReplicas,
-	BesideLeaders: {decision.UnexaminedLogs, decision.OlderShards, decision.NoMetadata, decision.Election, decision.DamagedLeader},
-	AllDisks:      ofEarlierPhases,
-	ChosenLeaders: slices.Concat(ofEarlierPhases, []decision.Obstacle{decision.Filtered, decision.OlderShards, decision.NoMetadata, decision.NoQuorum, decision.Election}),
+	BesideLeaders: {decision.UnexaminedLogs, decision.OlderShards, decision.NoMetadata, decision.Election, decision.DamagedLeader, decision.Unsaved},
 }
 
-// After returns the obstacles that remain after the steps of a route.
+// IsOfCluster reports whether a route starts several brokers on the evidence of all disks.
+func (r Route) IsOfCluster() bool { return r == AllDisks || r == ChosenLeaders }
+
+// After returns the obstacles that remain after the steps of a route for one node.
 func (l Obstacles) After(route Route) Obstacles { return l.Without(removes[route]...) }
+
+// Left returns the obstacles to the start of some nodes for which a route has no step.
+func (j *Judgement) Left(route Route, nodes ...incident.BrokerRef) Obstacles {
+	if !route.IsOfCluster() {
+		return j.Obstacles.For(nodes...).After(route)
+	}
+	return lists.Without(j.standing(route, nodes), func(o Obstacle) bool { return remedies[o.Kind] != nil })
+}

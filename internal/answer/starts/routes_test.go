@@ -39,7 +39,8 @@ func TestWhichRoutesAFactLeavesOpen(t *testing.T) {
 
 func TestAnObstacleThatNoRouteNamesShutsThemAll(t *testing.T) {
 	for _, r := range allRoutes {
-		if len(Obstacles{{Kind: decision.Obstacle("new")}}.After(r)) == 0 {
+		j := Judge(Facts{Case: new(verdict.Case), Metadata: new(verdict.Metadata)})
+		if j.Obstacles = (Obstacles{{Kind: decision.Obstacle("new")}}); j.Allows(r) {
 			t.Errorf("route %d is open", r)
 		}
 	}

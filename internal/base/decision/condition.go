@@ -35,6 +35,9 @@ const (
 	QuorumStands ConditionKind = "quorum-stands"
 )
 
+// BackInSync follows a start. It holds if Partitions have a leader, and the broker is in their ISR.
+const BackInSync ConditionKind = "back-in-sync"
+
 // Exception describes the partitions that only this broker can lead, and that may therefore have no leader.
 type Exception string
 
@@ -42,6 +45,8 @@ type Exception string
 const (
 	OnlyReplica Exception = "only-replica"
 	OnlyInSync  Exception = "only-in-sync"
+	// OnlyOnDead is for a start on new disks. It stands for the partitions that no running broker has.
+	OnlyOnDead Exception = "only-on-dead"
 )
 
 // Condition is a fact that the files do not show, and that the running cluster or the broker's machine has to confirm.
