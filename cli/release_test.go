@@ -41,6 +41,12 @@ var completeReleases = []release{
 // with unproved records.
 var releaseWithUnproved = pinned("ffa5eb77", "release-ffa5eb77")
 
+// releaseWithMove has pinned only its interfaces, and a repair that moves a log aside.
+var releaseWithMove = pinned("6fc2474a", "release-6fc2474a")
+
+var allReleases = append(slices.Clone(releases), releaseWithMove)
+
+// releases have pinned shards and a file of prestart, if they could write those.
 var releases = slices.Concat(completeReleases, []release{releaseWithUnproved})
 
 func pinned(commit, fixture string) release {
@@ -62,7 +68,7 @@ func withReleasedFiles(t *testing.T, list []release, test func(*testing.T)) {
 }
 
 func TestReleasedFlags(t *testing.T) {
-	forEachRelease(t, releases, func(t *testing.T, r release) {
+	forEachRelease(t, allReleases, func(t *testing.T, r release) {
 		root := commandTree()
 		for line := range strings.Lines(fileText(t, filepath.Join(releaseDir, r.commit, "flags.txt"))) {
 			verb, spec, _ := strings.Cut(strings.TrimSpace(line), ": ")
@@ -88,7 +94,7 @@ type fieldSchema struct {
 }
 
 func TestReleasedJSONFields(t *testing.T) {
-	forEachRelease(t, releases, func(t *testing.T, r release) {
+	forEachRelease(t, allReleases, func(t *testing.T, r release) {
 		var old, now struct {
 			Lines map[string]*fieldSchema `json:"$defs"`
 		}

@@ -123,7 +123,7 @@ func forTypeOf(line any, schema *jsonschema.Schema) *jsonschema.Schema {
 
 // validateReleased checks JSON output against the schema of every pinned release.
 func validateReleased(output string) error {
-	for _, r := range releases {
+	for _, r := range allReleases {
 		if err := validateLines(output, r.schema); err != nil {
 			return fmt.Errorf("release %s: %w", r.commit, err)
 		}

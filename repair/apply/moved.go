@@ -51,6 +51,9 @@ func (b backup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
 
 func (j *journal) movedLog(dir string) logdir.MovedLog {
 	m := logdir.MovedLog{Partition: dir, Folder: j.dir.path(oldFolder, dir), Segments: map[int64]string{}}
+	if j.dir.flat() {
+		m.Folder = j.dir.path(oldFolder, dir+"/") + "*"
+	}
 	if j.Aside != "" {
 		m.Folder = filepath.Join(j.Aside, dir)
 		m.IsAside = true

@@ -202,6 +202,9 @@ func (r *runbook) checkLeader(x verdict.AskedReplica, why string) *steps.Step {
 	paths := []string{"LEADER_DIR"}
 	if x.Moved != "" {
 		s.GoOn("BACKUP is a copy of " + x.Moved + " from this machine, in a folder named " + x.Name + ".")
+		if strings.HasSuffix(x.Moved, "%2F*") { // the backup on a mount point has no folders
+			s.GoOn("Take the part up to %2F out of each file's name.")
+		}
 		paths = append(paths, "BACKUP")
 	}
 	s.Command = OnPaths(paths...)("", "--partition", x.Name)
