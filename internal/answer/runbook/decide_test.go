@@ -20,7 +20,8 @@ func TestKeptStoppedFollowsTheDecisions(t *testing.T) {
 	}
 	warning := steps.Step{Kind: steps.KeepStopped, Brokers: []int32{1, 2}}
 	nameless := steps.Step{Kind: steps.KeepStopped, Decisions: []decision.Start{{Answer: decision.StayStopped}}}
-	c := &verdict.Case{Restart: verdict.Restart{Stopped: []incident.BrokerRef{{Name: "copy"}}}}
+	c := new(verdict.Case)
+	c.Restart.Stopped = []incident.BrokerRef{{Name: "copy"}}
 	for name, x := range map[string]struct {
 		list steps.List
 		want string

@@ -20,7 +20,7 @@ import (
 // ForEmptyDisk returns the way back for a broker whose log directories have neither a partition nor the metadata. What the
 // cluster has not shown is the operator's to check.
 func ForEmptyDisk(c Commands, disk starts.EmptyDisk, isFormatted bool) steps.List {
-	r := &runbook{State: State{Case: new(verdict.Case), Commands: c}, restart: &verdict.Restart{Release: broker.Latest}, judged: starts.JudgeEmptyDisk(disk)}
+	r := &runbook{State: State{Case: new(verdict.Case), Commands: c}, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Release: broker.Latest}}, judged: starts.JudgeEmptyDisk(disk)}
 	r.Folder = folderInMemory(&c)
 	r.Metadata.OneDisk.IsEmpty = true
 	var node incident.BrokerRef
