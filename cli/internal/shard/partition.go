@@ -44,7 +44,7 @@ type savedSegment struct {
 func savePartition(p *incident.Partition, clusters []*incident.Cluster, typed func(string) string) *partition {
 	saved := &partition{Results: *p, Cluster: slices.Index(clusters, p.Cluster), Leader: slices.Index(p.Copies, p.Ruling.LeaderCopy), Errors: saveErrors(p.Errors)}
 	r := &saved.Results
-	r.Facts = verdict.FactsOf(p)
+	r.Facts = verdict.FactsToStore(p)
 	r.Cluster, r.Copies, r.Ruling.LeaderCopy, r.Errors, r.Dirs, r.ServerLines = nil, nil, nil, nil, nil, nil
 	r.Metadata.Topic, r.Metadata.Part, r.Work = nil, nil, nil
 	r.Divergences = slices.Clone(p.Divergences)

@@ -57,6 +57,8 @@ type Facts struct {
 
 	// Unkept are the records that some replica lacks, and that no bundle has.
 	Unkept []RecordRange
+	// Exportable is set only in a shard, whose logs no longer show which of the lost records their bundles have.
+	Exportable *[]RecordRange `cbor:",omitempty"`
 	// Trusted is the leader, if some of its records need no keeping only because it runs.
 	Trusted []BrokerRef
 	// Written is the period in which the permanently lost records were written, and Held that of the other lost records.

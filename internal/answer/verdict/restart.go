@@ -49,6 +49,25 @@ type Hanging struct {
 type contest struct{ mayLead, awaited, harmful []int32 }
 
 func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) {
+	before := len(r.Exportable)
+	r.addPartition(p, f, advice)
+	if f.Exportable != nil {
+		r.Exportable = append(r.Exportable[:before], *f.Exportable...)
+	}
+}
+
+// FactsToStore returns the facts of a partition for a shard.
+func FactsToStore(p *incident.Partition) *incident.Facts {
+	f := *FactsOf(p)
+	if slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Readable() && c.Log.FromBundle() }) {
+		var r Restart
+		r.add(p, &f, new(Advise(p)))
+		f.Exportable = new(append([]incident.RecordRange{}, r.Exportable...))
+	}
+	return &f
+}
+
+func (r *Restart) addPartition(p *incident.Partition, f *incident.Facts, advice *Advice) {
 	if cl := p.Cluster; cl != nil && r.ClusterID == "" {
 		r.Release, _ = cl.ReleaseFor(broker.Latest, false)
 		r.ClusterID, r.ZooKeeper, r.Dead = cl.ID, cl.UsesZooKeeper(), cl.Dead
