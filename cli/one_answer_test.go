@@ -80,6 +80,8 @@ func TestOutputsOfOneRunAgree(t *testing.T) {
 		{"one-broker/single", ""},
 		{"unclean-election/stage-b", "DO NOT START broker 1"},
 		{"unclean-election/stage-b/broker-1", ""},
+		{"one-broker/killed", "Start broker 2"},
+		{"drills/best-replica-unassigned", "Kafka can elect"},
 		{"drills/full-disk", "free space"},
 	} {
 		t.Run(c.recording, func(t *testing.T) {

@@ -35,7 +35,7 @@ func moveCommand(dir string, names []string, emptiesMarker bool) string {
 	return "(" + command + ")"
 }
 
-// addMove adds the move out of one log directory of the only broker among the inputs.
+// addMove adds the move out of one log directory. Every refetch by hand is such a step.
 func (r *runbook) addMove(b incident.BrokerRef, title, text, dir string, names []string, emptiesMarker bool) *steps.Step {
 	path := cmp.Or(r.Metadata.OneDisk.Own[dir], anyLogDir)
 	if len(names) > 0 && !r.namesAside {

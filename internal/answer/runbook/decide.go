@@ -66,7 +66,8 @@ func NewState(c *verdict.Case, commands Commands, m verdict.Metadata, hotCopies 
 
 // With returns a state with what a verb has added.
 func With(s State, q Question) State {
-	s.Verb = q.Verb
+	s.IsForReport = q.Verb == "report"
+	s.Verb = words.When(!s.IsForReport, q.Verb)
 	s.SavedInPart = q.SavedInPart
 	s.Uncollected = q.Uncollected
 	s.Undetermined = q.Undetermined

@@ -128,7 +128,8 @@ func acksCost(list []verdict.Refetch) string {
 	return words.When(mayRefuse, " If server.properties sets min.insync.replicas above 1, acks=all is refused until it is in sync again.")
 }
 
-// moveAside adds the steps that make the brokers which are about to start fetch some partitions again.
+// moveAside adds the steps that make the brokers which are about to start fetch some partitions again. Unlike refetchOwn, it
+// chooses the logs by a comparison with the other replicas, which also shows that one of those runs and leads.
 func (r *runbook) moveAside() {
 	type place struct {
 		broker incident.BrokerRef
@@ -148,19 +149,16 @@ func (r *runbook) moveAside() {
 		}
 	}
 	for at, list := range places.All {
-		var names []string
+		var logs []verdict.OwnLog
 		var sources []incident.BrokerRef
 		for _, x := range list {
-			names = append(names, x.Name)
+			// A bundle does not show whether the cleaner has an offset for it.
+			logs = append(logs, verdict.OwnLog{ElectedPartition: x.ElectedPartition, OwnLog: incident.OwnLog{IsCleaned: true, IsUnelectable: x.IsUnelectable}})
 			sources = verdict.Union(sources, *x.Source)
 		}
-		s := r.add(steps.Manual, refetchTitle(at.broker), []incident.BrokerRef{at.broker},
-			"On %s, while it is stopped, move the directories of %s aside, so that it fetches them again. LOGDIR is its log directory that the inputs have as %s. "+
-				"ASIDE is the full path of a new, empty folder outside all log directories. Do not delete it, because it may have the only copy of some records. "+
-				"Keep %s running until it has caught up.%s",
-			at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list)+ifUncopied(list))
-		s.Command = moveCommand(anyLogDir, append(names, cleanerOffsets), slices.ContainsFunc(list, func(x verdict.Refetch) bool { return !x.IsUnelectable }))
-		s.OnBroker = true
+		text := fmt.Sprintf("On %s, while it is stopped, move the directories of %s aside, so that it fetches them again. LOGDIR is its log directory that the inputs have as %s. "+
+			"Keep %s running until it has caught up.%s", at.broker.Label(), refetchedNames(list), at.logDir, narrate.Brokers(sources), acksCost(list)+ifUncopied(list))
+		r.addMove(at.broker, refetchTitle(at.broker), text, at.logDir, entriesOf(logs), r.judgement().MayBeElected(logs))
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {
 		s := r.add(steps.Manual, "cure the replicas after the start", nil, "The start does not cure %s. That needs a running, intact leader that has missed no tombstone or marker, "+

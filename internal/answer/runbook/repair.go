@@ -58,7 +58,8 @@ func (r *runbook) needsExtension() bool {
 	return r.Case.Extension.Needed && (!tried || r.Case.Extension.Possible)
 }
 
-// needsPlan reports whether files have to be changed before the brokers start.
+// needsPlan reports whether files have to be changed before the brokers start. With all replicas at hand, that is so if a plan can
+// improve any. One disk alone has only the narrower decision.Repair, for a log that its start would misread or truncate.
 func (r *runbook) needsPlan() bool {
 	if p := r.Planned; p != nil {
 		return p.hasWork() || len(p.Forks) > 0

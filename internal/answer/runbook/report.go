@@ -6,7 +6,7 @@ import "kafsck/internal/base/steps"
 // to compare with. A folder needs no such step, because closing it names the report.
 func (r *runbook) endWithReport() {
 	r.list[len(r.list)-1].Text = "Check that nothing else is lost or damaged, and take any steps that this prints."
-	if r.Verb == "report" {
+	if r.IsForReport {
 		return
 	}
 	s := r.add(steps.Inspect, "write the report", nil, "Write the report for the owners of the data.")

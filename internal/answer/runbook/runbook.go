@@ -80,6 +80,8 @@ type State struct {
 	HotCopies []incident.HotCopy
 	// Verb is the verb that is running. The steps never suggest running it again for details.
 	Verb string
+	// IsForReport is set if the report shows these steps. They are those of the verdict, whose Verb is "".
+	IsForReport bool
 
 	// SavedInPart is set if this run has made an export, and could not write some lost records.
 	SavedInPart bool

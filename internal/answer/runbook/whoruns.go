@@ -63,7 +63,7 @@ func (r *runbook) premise() (list steps.List) {
 	isAllClear := r.Case.Class() <= verdict.Warning && !r.Case.NotCompared() && r.Case.Closing == nil
 	claimsHealth := (r.Verb == "" || r.Verb == "loss") && !r.list.Has(steps.Keep) // a folder asks by itself
 	isShown := r.Stopped || len(r.toStart) > 0 || slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning)
-	if !isAllClear || !claimsHealth || isShown {
+	if !isAllClear || !claimsHealth || isShown || r.IsForReport {
 		return nil
 	}
 	assumed := r.Nodes.Where(func(n nodes.Node) bool {

@@ -18,6 +18,9 @@ func (j *Judgement) EmptiesMarker(moved []verdict.OwnLog) bool {
 	return j.facts.mayBeElected(moved...) && len(partitions) == 0
 }
 
+// MayBeElected reports whether the broker may be in the ISR or the ELR of some logs, unless its marker is emptied.
+func (j *Judgement) MayBeElected(logs []verdict.OwnLog) bool { return j.facts.mayBeElected(logs...) }
+
 // mayBeElected reports whether the broker may be in the ISR or the ELR of some logs.
 func (f Facts) mayBeElected(logs ...verdict.OwnLog) bool {
 	s := f.Metadata.OneDisk.Survey
