@@ -42,7 +42,10 @@ Without a terminal, nothing is changed unless --yes is given. --yes never covers
 action that drops records or rests on a choice: name those with --confirm.
 
 For a partition or one of its files, no other user topic is read. For any other file,
-the log directory is read as with --quick.` + exitHelp(
+the log directory is read as with --quick.
+
+With --bootstrap-server, damaged or missing batches are taken from the running leader.
+If that cannot work, the log is moved aside and fetched again, which needs --confirm refetch.` + exitHelp(
 			"0  repaired, or nothing needs a repair; only the steps permit a start",
 			"1  something is not repaired: the steps say what to do",
 			"2  something could not be read or written (3: both)",

@@ -16,7 +16,6 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
@@ -76,14 +75,6 @@ func (x *pathRepair) checkRoomAside(plan *repair.Plan, guide *runbook.InPlace) e
 		return exit.Refusedf("--aside %s has %s free, and the logs take %s; nothing was changed", x.aside, words.Bytes(space.Free), words.Bytes(needed))
 	}
 	return nil
-}
-
-// confirmable returns the values of --confirm. Whether a plan has a refetch depends on the cluster, so that is no mistake.
-func (x *pathRepair) confirmable(plan *repair.Plan) []string {
-	if x.req.Bootstrap == "" || slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Refetch }) {
-		return x.confirm
-	}
-	return lists.Without(x.confirm, func(name string) bool { return name == string(repair.Refetch) })
 }
 
 // agreesToKeep asks for the keeping of the ends, if the plan has no other work.

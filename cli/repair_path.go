@@ -52,12 +52,18 @@ type pathRepair struct {
 	unshown *report.RepairPlan
 	// kept is nil unless this run has kept the ends of the logs.
 	kept *prestart.Result
+
+	// elections counts the plans that a change of leader has ended. unapplied is repair.Leaders.Failed.
+	elections     int
+	unapplied     map[string]string
+	removeBatches func()
 }
 
 func (x *pathRepair) run(ctx context.Context, r *request.Request) (err error) {
 	args := r.Paths
 	x.req = r
 	x.args = args
+	x.unapplied = map[string]string{}
 	x.app.Aftermath = console.NothingChanged
 	if slices.ContainsFunc(args, incidentdir.Is) {
 		return exit.Usagef("the folder of an incident holds evidence, which is not repaired in place").Hint("%s gives the next step", runbook.OnPaths(args...)(""))
@@ -156,11 +162,19 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		return err
 	}
 	x.plan.movesAside = s.question != nil && !alone
+	if x.plan.movesAside {
+		x.removeBatches = x.askLeaders()
+		defer x.removeBatches()
+	}
 	work := s.planning()
 	if len(s.paths.Unfinished) > 0 {
 		return x.finish(ctx, work)
 	}
 	t, err := x.plan.build(ctx, work, nil, nil)
+	if errors.Is(err, repair.ErrLeaderChanged) && ctx.Err() == nil {
+		x.elections++
+		return x.beginAgain(ctx, s)
+	}
 	if need, ok := errors.AsType[*repair.NeedDetail](err); ok {
 		x.app.Fail(exit.Refused)
 		return x.print(ctx, work, nil, nil, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, repairrun.WithNewBundles(x.repeat(), x.args, need)))
@@ -281,7 +295,13 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		}
 		opt := apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes"), Aside: x.aside}
 		askAgain(ctx, work.s, guide, &opt)
+		if x.plan.leaders != nil {
+			opt.Fetched = x.plan.leaders.Files
+		}
 		guide.Done, err = applyPlan(ctx, a, plan, opt)
+		if ctx.Err() == nil && x.giveUpPatches(plan, err) {
+			return x.beginAgain(ctx, work.s)
+		}
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
 			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(plan, failureOf(failed), x.command())}
 		}

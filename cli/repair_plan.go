@@ -46,6 +46,8 @@ type repairPlanOptions struct {
 	epochsFirst bool
 	// movesAside is set if the logs that have to be fetched again get an action, as far as the running cluster allows.
 	movesAside bool
+	// leaders is repair.BuildOptions.Leaders.
+	leaders *repair.Leaders
 	// inPlace is set if a node will start on these very files, so that no fault can be blamed on copying them.
 	inPlace bool
 }
@@ -247,6 +249,7 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	namesActions := o.all || len(o.only) > 0
 	var refetches func(*repair.Plan) []repair.Refetched
 	if o.movesAside {
+		o.leaders.LeftToStart = t.LeaveToStart
 		refetches = func(draft *repair.Plan) []repair.Refetched {
 			t.Plan = draft
 			return (&runbook.InPlace{State: s.stateWith(t)}).Refetches()
@@ -254,6 +257,7 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 	}
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Refetch: refetches,
+		Leaders: o.leaders,
 		Kafsck:  version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Confirm: o.confirm, Truncate: cuts, Rescan: scans, Findings: s.findings,
 		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(o.only)+len(cuts)+len(scans) == 0,
 		LeavesToStart: func(p *incident.Partition, f *finding.Finding) bool {

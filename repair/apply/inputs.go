@@ -45,7 +45,7 @@ func (x *run) openRoots(ctx context.Context) error {
 
 func (x *run) openRoot(r *root) error {
 	if r.fsys != nil {
-		return nil // the data of a patch
+		return nil // the data of a patch, or the batches of a leader
 	}
 	host, err := realPath(r.Path)
 	if errors.Is(err, fs.ErrNotExist) {

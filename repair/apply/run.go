@@ -57,6 +57,8 @@ type Options struct {
 	// Cluster, unless nil, returns what the running cluster shows now. The moves and the clean shutdown marker of a repair
 	// in place are verified against that, after MayRefetch.
 	Cluster func() (*restorecall.Survey, error)
+	// Fetched has the files of the roots with a leader's batches. Without it, a plan with such a root is refused.
+	Fetched rofs.FS
 	// Aside is the absolute path of a folder on another disk that takes the logs of a refetch, or "".
 	Aside string
 	// KeepOut are further paths below which nothing may be made.
@@ -165,6 +167,14 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 		return nil, refused("this plan was taken out of %s. Give that file instead; nothing was written", plan.Patch.Name)
 	case plan.Patch != nil:
 		x.l.roots[len(x.l.roots)-1].fsys = opt.patchData
+	}
+	for _, r := range x.l.roots {
+		if r.Fetched && opt.Fetched == nil {
+			return nil, refused("this plan has batches of a running leader, which were not stored. Run kafsck repair LOGDIR --bootstrap-server HOST:PORT; nothing was written")
+		}
+		if r.Fetched {
+			r.fsys = opt.Fetched
+		}
 	}
 	x.done.Type, x.done.Version, x.done.Plan, x.done.Kafsck = "repair", repair.DoneVersion, plan, opt.Kafsck
 	x.done.NotDone = append([]NotDone{}, x.l.left...)

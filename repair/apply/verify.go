@@ -24,7 +24,7 @@ func (x *run) verify(ctx context.Context) error {
 	var findings []func() error
 	for _, r := range x.l.roots {
 		if r.written {
-			findings = append(findings, func() error { return x.verifyFindings(ctx, r) })
+			findings = append(findings, func() error { return x.verifyFindings(ctx, r) }, func() error { return x.verifyPatched(ctx, r) })
 		}
 	}
 	if err := x.verifyLosses(ctx); err != nil {

@@ -67,7 +67,7 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 			x.mu.Lock()
 			x.unread[at{r, dirOf(r, c.Log.Partition)}] = c.Log.Unread
 			x.mu.Unlock()
-			if err := x.verifyRecords(r, c.Log); err != nil {
+			if err := cmp.Or(x.verifyRecords(r, c.Log), x.verifyPatchedEnd(r, c.Log)); err != nil {
 				return err
 			}
 		}

@@ -57,6 +57,7 @@ var startGroups = []group{
 		{"earlier-step", "The result of an earlier step has to be judged first."},
 		{"last-copy", "The start would truncate lost records that are neither kept nor exported."},
 		{"unmet-condition", "The running cluster shows that a condition of the start does not hold."},
+		{"no-intact-leader", "A log needs the batches of its leader, which is damaged in the same place."},
 		{"runs-elsewhere", "The broker answers, but does not run on these directories."},
 	}},
 	{"what the running cluster shows about a replica", "model.Outcome", []entry{

@@ -31,7 +31,7 @@ var notCodes = slices.Concat(
 	// The reasons in a receipt, which kafsck-restore prints as sentences.
 	[]string{"receipt.Reason"},
 	// What kafsck recover says to its own parts.
-	strings.Fields("task.Verb restorecall.Flag restorecall.Want agent.Collect agent.Apply agent.Status agent.Logs remote.Serve remote.Print remote.Ping"),
+	strings.Fields("task.Verb restorecall.Flag restorecall.Want restorecall.Outcome agent.Collect agent.Apply agent.Status agent.Logs remote.Serve remote.Print remote.Ping"),
 	// Values that are reported in other words, or not at all.
 	strings.Fields("anomaly.Kind bundle.SizeLimit bundle.Stop check.AnomalyKind check.Scope commitment.Acked clusterstate.Origin restore.Check restore.Choice closing.Fate"),
 )

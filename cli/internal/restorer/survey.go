@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os/exec"
 	"strings"
 	"time"
@@ -26,27 +27,36 @@ type Cluster struct {
 // graceTime is how much longer than its own limit the program gets.
 const graceTime = 5 * time.Second
 
-// Survey asks the cluster about one broker. The error is an *exit.UsageError if the address or the properties are wrong.
-func (c Cluster) Survey(ctx context.Context, q *restorecall.Question) (*restorecall.Survey, error) {
+// command prepares the call that wants some answer to a question.
+func (c Cluster) command(ctx context.Context, want string, question any, stderr io.Writer) (*exec.Cmd, error) {
 	path, err := Find(ctx, c.Version)
 	if err != nil {
 		return nil, err
 	}
-	args := []string{"--" + restorecall.Flag, restorecall.WantSurvey, "--bootstrap-server", c.Bootstrap}
+	args := []string{"--" + restorecall.Flag, want, "--bootstrap-server", c.Bootstrap}
 	if c.CommandConfig != "" {
 		args = append(args, "--command-config", c.CommandConfig)
 	}
-	ctx, cancel := context.WithTimeout(ctx, restorecall.SurveyTime+graceTime)
-	defer cancel()
 	cmd := exec.CommandContext(ctx, path, args...)
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
+	cmd.Stderr = stderr
 	cmd.WaitDelay = time.Second
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
-	go func() { _ = json.NewEncoder(stdin).Encode(q) }() // a program that does not read it says why
+	go func() { _ = json.NewEncoder(stdin).Encode(question) }() // a program that does not read it says why
+	return cmd, nil
+}
+
+// Survey asks the cluster about one broker. The error is an *exit.UsageError if the address or the properties are wrong.
+func (c Cluster) Survey(ctx context.Context, q *restorecall.Question) (*restorecall.Survey, error) {
+	ctx, cancel := context.WithTimeout(ctx, restorecall.SurveyTime+graceTime)
+	defer cancel()
+	var stderr bytes.Buffer
+	cmd, err := c.command(ctx, restorecall.WantSurvey, q, &stderr)
+	if err != nil {
+		return nil, err
+	}
 	out, err := cmd.Output()
 	survey := new(restorecall.Survey)
 	switch complaint := lastComplaint(stderr.String()); {

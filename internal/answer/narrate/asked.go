@@ -51,7 +51,12 @@ var whyUncompared = map[incident.AskedOutcome]string{
 }
 
 // ClusterAnswer returns the sentences on what the running cluster has shown, apart from the losses.
-func ClusterAnswer(v *verdict.Case) (sentences []string) {
+func ClusterAnswer(v *verdict.Case) []string { return clusterAnswer(v, false) }
+
+// ClusterAnswerBesidePatches is ClusterAnswer for a repair that has asked for batches too, and says itself what the leaders have.
+func ClusterAnswerBesidePatches(v *verdict.Case) []string { return clusterAnswer(v, true) }
+
+func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 	a := &v.Asked
 	if a.Survey == nil {
 		return nil
@@ -70,7 +75,9 @@ func ClusterAnswer(v *verdict.Case) (sentences []string) {
 	say(a.With(incident.AskedUnassigned), "The cluster no longer assigns %s to this broker, so that log is only left over.", name)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.WasShortened }),
 		"Kafka has deleted old records of %s here that the leader still has, as after a change of the retention. They go once this broker leads.", name)
-	say(covered(v), "The leader's log covers the offsets that this broker lacks in %s.", ledBy)
+	if !hasBatches {
+		say(covered(v), "The leader's log covers the offsets that this broker lacks in %s.", ledBy)
+	}
 	say(lists.Without(a.With(incident.AskedCatchingUp), func(x verdict.AskedReplica) bool { return x.State.StuckAt != nil }), "Still catching up: %s.", distance)
 	say(a.Stuck(), "Not catching up: %s.", stuck)
 	say(a.WithHoleInLeader(), "The leader itself lacks offsets, which a refetch cannot bring: %s.", hole)
@@ -97,7 +104,7 @@ func ClusterAnswer(v *verdict.Case) (sentences []string) {
 		sentences = append(sentences, "No leader answers for "+words.Few(others, namedReplicas)+", of which this broker has no replica.")
 	}
 	compared := len(a.Replicas) - len(a.Uncompared())
-	return append(sentences, "Compared with the running cluster: the epochs and offsets of "+words.Partitions(compared)+", but no batches.")
+	return append(sentences, "Compared with the running cluster: the epochs and offsets of "+words.Partitions(compared)+words.When(!hasBatches, ", but no batches")+".")
 }
 
 func offlineDirs(a *verdict.Asked) string {

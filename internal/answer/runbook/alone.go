@@ -43,7 +43,7 @@ func (r *runbook) ownRoute() starts.Route {
 func (r *runbook) staysOnMachine() bool {
 	route := r.ownRoute()
 	left := r.obstacles().After(route).Without(decision.Finding, decision.Repair, decision.OtherDisks, decision.OwnMetadata)
-	left = left.Without(decision.LastCopy, decision.Unmet, decision.RunsElsewhere)
+	left = left.Without(decision.LastCopy, decision.Unmet, decision.RunsElsewhere, decision.NoIntactLeader)
 	if r.inPlace != nil { // a filtered verdict is an analysis
 		left = left.Without(decision.Filtered)
 	}

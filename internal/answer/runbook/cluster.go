@@ -220,6 +220,8 @@ func (r *runbook) holdForCluster() (ends bool) {
 	case r.obstacles().Has(decision.RunsElsewhere):
 		r.toStart = nil
 		r.referToOwnDirectories()
+	case r.obstacles().Has(decision.NoIntactLeader) && r.inPlace != nil:
+		r.repairLeadersFirst()
 	case r.obstacles().Has(decision.Unmet):
 		r.awaitCondition(r.judgement().Failed(r.judgement().StartConditions())[0])
 	default:

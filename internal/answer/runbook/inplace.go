@@ -65,7 +65,9 @@ func (x *InPlace) MayChange() func(partition string) bool {
 	}
 	r := x.newRunbook()
 	return func(partition string) bool {
-		return (isAllowed && !withheld[partition]) || r.isPlannedRefetch(partition)
+		// A log that gets its old batches back gives up nothing that a comparison could need.
+		isHarmless := isAllowed || r.Planned.Plan.TakesFromLeader(partition)
+		return (isHarmless && !withheld[partition]) || r.isPlannedRefetch(partition)
 	}
 }
 
@@ -73,7 +75,8 @@ func (x *InPlace) MayChange() func(partition string) bool {
 func (r *runbook) needOtherReplicas() (partitions []string) {
 	for _, a := range r.Planned.Plan.Actions {
 		hasOthers := len(r.restart.AbsentReplicas[a.Partition]) > 0 || (r.hasAnswer() && r.Case.Asked.Survey.IsLedElsewhere(a.Partition))
-		if hasOthers && (len(a.Loses) > 0 || a.Confirm) {
+		isCostly := len(a.Loses) > 0 || a.Confirm
+		if hasOthers && isCostly && !r.Planned.Plan.TakesFromLeader(a.Partition) {
 			partitions = append(partitions, a.Partition)
 		}
 	}

@@ -61,7 +61,7 @@ func (j *Judgement) Failed(conditions []decision.Condition) (list []Test) {
 func (j *Judgement) IsLeftToRepair() bool {
 	a := &j.facts.Case.Asked
 	isOwn := j.facts.IsOneDisk && j.facts.Metadata.OneDisk.IsWhole()
-	isClear := len(j.Obstacles.After(OneDisk).Without(decision.Repair, decision.LastCopy)) == 0
+	isClear := len(j.Obstacles.After(OneDisk).Without(decision.Repair, decision.LastCopy, decision.NoIntactLeader)) == 0
 	return a.Survey != nil && !a.IsLocked && isOwn && isClear
 }
 

@@ -55,8 +55,9 @@ type Plan struct {
 	left          map[leftKey]leftFinding
 	// dropsMarker has the partitions whose pending repair empties or removes a clean shutdown marker.
 	dropsMarker []string
-	// moves has the partitions that it moves aside.
-	moves map[string]bool
+	// moves has the partitions that it moves aside, patches those that get their old batches from the leader, and badLeaders
+	// those whose leader is damaged too.
+	moves, patches, badLeaders map[string]bool
 }
 
 const cleanMarker = ".kafka_cleanshutdown"
@@ -75,7 +76,11 @@ type leftFinding struct {
 
 // NewPlan indexes a plan. isApplied is set if its allowed actions have been carried out.
 func NewPlan(p *repair.Plan, isApplied bool) *Plan {
-	x := &Plan{IsApplied: isApplied, pending: map[string]bool{}, done: map[string]bool{}, left: map[leftKey]leftFinding{}, moves: map[string]bool{}}
+	x := &Plan{IsApplied: isApplied, pending: map[string]bool{}, done: map[string]bool{}, left: map[leftKey]leftFinding{}, moves: map[string]bool{},
+		patches: map[string]bool{}, badLeaders: map[string]bool{}}
+	for _, u := range p.Unpatched {
+		x.badLeaders[u.Partition] = u.Cause == repair.LeaderDamaged
+	}
 	for a := range lists.Pointers(p.Actions) {
 		if isApplied && a.Carried() {
 			x.done[a.Partition] = true
@@ -84,6 +89,9 @@ func NewPlan(p *repair.Plan, isApplied bool) *Plan {
 			if slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return e.File == cleanMarker }) {
 				x.dropsMarker = lists.AppendNew(x.dropsMarker, a.Partition)
 			}
+		}
+		if a.FromLeader {
+			x.patches[a.Partition] = true
 		}
 		if a.Kind == repair.Refetch {
 			x.moves[a.Partition] = true

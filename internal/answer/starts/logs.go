@@ -31,7 +31,8 @@ func (f Facts) ofLog(log *verdict.OwnLog) Obstacle {
 	keepsGap := log.AtStart >= incident.KeepsHole || passesForComplete
 	// A plan with a move no longer lists the findings that it could not repair.
 	hasNoRepair := f.IsOneDisk && (unrepaired != nil || (f.Plan != nil && f.Plan.moves[log.Name]))
-	needsRefetch := hasPeer && (log.IsMissing || keepsGap || hasNoRepair)
+	isPatched := f.isPatched(log)
+	needsRefetch := hasPeer && !isPatched && (log.IsMissing || keepsGap || hasNoRepair)
 	switch {
 	case log.NeedsComparison, log.IsMissing && !hasPeer:
 		o.Kind = decision.Comparison
@@ -40,6 +41,11 @@ func (f Facts) ofLog(log *verdict.OwnLog) Obstacle {
 	case undecided != nil:
 		o.Kind = decision.Finding
 		o.Finding = undecided
+	case isPatched && f.Plan.pending[log.Name]:
+		o.Kind = decision.Repair
+	case isPatched:
+	case needsRefetch && f.Plan != nil && f.Plan.badLeaders[log.Name]:
+		o.Kind = decision.NoIntactLeader
 	case needsRefetch:
 		o.Kind = decision.Refetch
 	case f.awaitsRepair(log):
@@ -52,6 +58,12 @@ func (f Facts) ofLog(log *verdict.OwnLog) Obstacle {
 		o.Finding = f.causeOfDrop(log)
 	}
 	return o
+}
+
+// isPatched reports whether the plan gives a log its old batches back, and leaves none of its faults.
+func (f Facts) isPatched(log *verdict.OwnLog) bool {
+	isLeft := func(x finding.Finding) bool { return f.Plan.leaves(x) != nil }
+	return f.Plan != nil && f.Plan.patches[log.Name] && !slices.ContainsFunc(log.Faults, isLeft)
 }
 
 // isLedElsewhere reports whether the running cluster shows another broker as the leader of a log.

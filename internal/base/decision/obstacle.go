@@ -49,4 +49,6 @@ const (
 	LastCopy      Obstacle = "last-copy"       // the start would truncate lost records that are neither kept nor exported
 	Unmet         Obstacle = "unmet-condition" // a condition of the start does not hold
 	RunsElsewhere Obstacle = "runs-elsewhere"  // the broker answers, but not from these directories
+	// NoIntactLeader means that a log needs the batches of its leader, which is damaged in the same place.
+	NoIntactLeader Obstacle = "no-intact-leader"
 )

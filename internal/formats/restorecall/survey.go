@@ -109,6 +109,8 @@ func (p *Partition) HasNoLeader() bool { return p.Leader < 0 && p.Failure == "" 
 type Settings struct {
 	// CleanupPolicy is cleanup.policy, such as "compact,delete".
 	CleanupPolicy string `json:",omitempty"`
+	// SegmentBytes is segment.bytes.
+	SegmentBytes int64 `json:",omitempty"`
 	// IsTiered is remote.storage.enable.
 	IsTiered bool `json:",omitempty"`
 	// AllowsUnclean is unclean.leader.election.enable. SetsUnclean is set if the topic overrides the brokers' default.

@@ -71,7 +71,9 @@ func (t *Target) extend(p *Patch, b *replica.Block, donor *replica.Log) bool {
 	if n := len(p.Runs); n > 0 {
 		r := &p.Runs[n-1]
 		begins := func(s *logdir.Segment) bool { return s.BaseOffset > r.Base && s.BaseOffset <= b.Base }
-		if r.Donor == donor && r.Epoch == b.Epoch && placement.Adjacent(&r.Block, b) && !slices.ContainsFunc(t.Log.Partition.Segments, begins) {
+		continues := r.Donor == donor && r.Epoch == b.Epoch && placement.Adjacent(&r.Block, b)
+		hasRoom := t.MaxRun == 0 || r.Length+b.Length <= t.MaxRun
+		if continues && hasRoom && !slices.ContainsFunc(t.Log.Partition.Segments, begins) {
 			r.Length, r.Last = r.Length+b.Length, b.Last
 			return true
 		}

@@ -41,6 +41,7 @@ type Target struct {
 	Epochs    epoch.Cache // its epoch checkpoint
 	Trust     Trust
 	Later     []epoch.Entry // epochs that are known to begin after its last batch
+	MaxRun    int64         // the most bytes that a Run of several batches may have; 0 for no limit
 }
 
 // NewTarget returns a Target that uses the epoch checkpoint in the form in which Kafka would load

@@ -21,10 +21,10 @@ var product = rules{
 		{".", []string{"cli"}},
 		{"internal/testing/historytest/resident", []string{"cli", "internal/testing"}},
 		{"internal/testing/scenario", with(judges, "incident", "internal/testing")},
-		{"internal/testing/fakecluster", with(judges, "incident", "internal/testing")},
+		{"internal/testing/fakecluster", with(judges, "incident", "internal/logs/fetched", "internal/testing")},
 		{"internal/testing/plantest", with(answers, "internal/testing")},
 		{"internal/testing/rofstest", []string{"internal/files"}},
-		{"cmd/kafsck-restore", with(helpers, "batch", "export", "internal/admin/groupreset", "internal/files/outfile")},
+		{"cmd/kafsck-restore", with(helpers, "batch", "export", "internal/logs/fetched", "internal/admin/groupreset", "internal/files/outfile")},
 
 		{"cli", with(answers, "tui", "report", "export", "query", "internal/search", "repair/apply", "internal/logs/framing", "internal/files/outfile")},
 		{"tui", with(answers, "query", "export", "internal/search")},
@@ -71,6 +71,7 @@ var product = rules{
 		{"checkpoint", helpers},
 		{"segment", with(helpers, "batch")},
 		{"internal/logs/framing", []string{"batch"}},
+		{"internal/logs/fetched", with(helpers, "batch")},
 		{"batch", helpers},
 
 		{"internal/formats", []string{"internal/files", "internal/base", "internal/admin/groupreset"}},

@@ -60,6 +60,8 @@ type BuildOptions struct {
 	Seen func(p *incident.Partition)
 	// Refetch, unless nil, chooses the logs that are moved aside instead of repaired. It gets the plan without those moves.
 	Refetch func(draft *plan.Plan) []Refetched
+	// Leaders, unless nil, has the batches for the logs that would otherwise be fetched again.
+	Leaders *Leaders
 	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash     func(total int64)
 	Progress func(bytes int64)

@@ -48,6 +48,8 @@ type dirPlanner struct {
 	lineage           epoch.Cache // the epochs after the repair
 	extended          bool        // the log is made equal to the other replicas after a crash
 	takesMarkers      bool        // the added batches may include transaction markers
+	// isPatched is set if the log gets its old batches from the leader, and isLeftAlone if that is damaged too.
+	isPatched, isLeftAlone bool
 }
 
 // begin sets the offsets of the unrepaired log, and records what the checkpoints of its log directory need.
@@ -80,9 +82,13 @@ func (w *dirPlanner) planActions() {
 	w.begin()
 	w.compareWithSurvivor(w.facts)
 	for _, step := range w.steps() {
-		step()
+		if !w.isLeftAlone {
+			step()
+		}
 	}
-	w.writeAbsentEpochs(len(w.Plan.Actions) > before)
+	if !w.isLeftAlone {
+		w.writeAbsentEpochs(len(w.Plan.Actions) > before)
+	}
 	w.facts.repairedEnd = w.end
 	if w.end != w.log.LogEndOffset {
 		w.chooseLogStart()
@@ -92,12 +98,14 @@ func (w *dirPlanner) planActions() {
 			w.sizes[w.dir] = sizesOf(w.plannedLog())
 		}
 		w.setRebuildSources(before)
-		w.noteChangedTxns(before)
-		w.noteCommittedLoss(before)
-		w.noteReusedOffsets(before)
-		w.noteRemovedProofs(before)
+		if !w.isPatched {
+			w.noteChangedTxns(before)
+			w.noteCommittedLoss(before)
+			w.noteReusedOffsets(before)
+			w.noteRemovedProofs(before)
+		}
 		p := w.promise()
-		if w.readInFull() { // counting reads the entire log
+		if w.readInFull() && !w.isPatched { // counting reads the entire log
 			p.Records = w.countRecords(&p)
 		}
 		w.Plan.Promises = append(w.Plan.Promises, p)

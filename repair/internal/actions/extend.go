@@ -21,6 +21,9 @@ var crashCodes = []finding.Code{finding.ReplicaAheadOfLeader, finding.AckedRecor
 
 // extendOrRepairLog plans the one action on the directory's .log files.
 func (w *dirPlanner) extendOrRepairLog() {
+	if w.patchFromLeader() {
+		return
+	}
 	x := w.extensions[w.p]
 	if x == nil || x.Replica(w.copy) == nil || !w.extend(x, x.Replica(w.copy)) {
 		w.repairLog()

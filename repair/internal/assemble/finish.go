@@ -29,7 +29,8 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	for _, t := range b.Roots {
 		spec := &t.Spec
 		if !t.repaired && len(t.Inputs) == 0 {
-			if t.Index = -1; p.Salvaged == nil && !spec.Bundle && !spec.Collected {
+			isDirectory := !spec.Bundle && !spec.Collected && !spec.Fetched
+			if t.Index = -1; p.Salvaged == nil && isDirectory {
 				p.Unused = append(p.Unused, spec.Path)
 			}
 			continue

@@ -41,6 +41,10 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 			p.Inputs = append(p.Inputs, b.hashMembers(t)...)
 			continue
 		}
+		if t.Spec.Fetched {
+			p.Inputs = append(p.Inputs, b.fetchedInputs(t)...)
+			continue
+		}
 		dir, prefix, bad := t.Dir.Root, "", t.unreadable()
 		if t.Partition != nil {
 			dir, prefix = t.Partition.Root, DirName(t.Partition)+"/"

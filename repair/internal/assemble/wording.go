@@ -57,6 +57,9 @@ func Describe(a *plan.Action, subject string, evidence ...string) {
 		subject = words.Quantity(len(a.Edits), "file") + ": " + words.Few(FileNames(a.Edits), 3)
 	}
 	w := wordings[a.Kind]
+	if a.FromLeader {
+		w = wording{"%s, the running leader; the start needs no recovery for that", "the leader's batches are intact, and fit those around them"}
+	}
 	a.Does = fmt.Sprintf(w.does, subject)
 	a.Why = strings.Join(slices.DeleteFunc(append(slices.Clip(evidence), w.why), func(clause string) bool { return clause == "" }), "; ")
 }

@@ -17,7 +17,7 @@ func (s *editor) localStart() int64 {
 		return lost.From
 	}
 	if s.RestoresOldest {
-		return s.Partition.PastOf(s.Copy).Removed.From
+		return s.oldestRemoved()
 	}
 	return s.log.Segments[0].BaseOffset
 }

@@ -53,6 +53,8 @@ type Plan struct {
 	StatesEffects bool `json:"statesEffects,omitempty"`
 	// Left are the findings at or above warning that no action repairs.
 	Left []Left `json:"left"`
+	// Unpatched are the damaged logs for which the batches of the running leader were of no use.
+	Unpatched []Unpatched `json:"unpatched,omitempty"`
 	// Promises describe what a broker of the release in the Kafka field finds when it starts on the result. There is
 	// one for each partition directory with an action.
 	Promises []Promise `json:"promises"`
@@ -109,6 +111,8 @@ type Root struct {
 	File bool `json:"file,omitempty"`
 	// Bundle is set if the root is a source and Path is a bundle. Its inputs are the bundle's members, named by number.
 	Bundle bool `json:"bundle,omitempty"`
+	// Fetched is set if the root is a source with the batches that a running leader has sent. They exist only during that run.
+	Fetched bool `json:"fetched,omitempty"`
 	// Collected is set if the root is known only from a bundle. Path is then its location on its broker.
 	Collected bool `json:"collected,omitempty"`
 	// ClusterID and DirectoryID come from the root's meta.properties. A patch uses them and Broker to find the root.
@@ -176,6 +180,8 @@ type Action struct {
 	Committed *PlanCommitted `json:"committed,omitempty"`
 	// Effects are what else it changes for the broker and its clients.
 	Effects []Effect `json:"effects,omitempty"`
+	// FromLeader is set if it gives a log its old batches back, from the running leader.
+	FromLeader bool `json:"fromLeader,omitempty"`
 	// Extended is what an extend action adds.
 	Extended *Extended `json:"extended,omitempty"`
 	// Undo says how to go back.

@@ -91,6 +91,8 @@ func (v *validator) checkRoots() error {
 			return malformed(at, "a root that is a file must be a source")
 		case r.Bundle && (!r.Source || r.Partition || r.File):
 			return malformed(at, "a root that is a bundle must be a source")
+		case r.Fetched && (!r.Source || r.Partition || r.File || r.Bundle):
+			return malformed(at, "a root with a leader's batches must be a source")
 		case name == "." && r.Partition:
 		case !IsRelative(name):
 			return malformed(at, "name %q is not a path below the output", name)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -182,6 +183,8 @@ type Fetched struct {
 	// From is that offset or, if retention has passed it, the log start offset.
 	From          int64
 	HighWatermark int64
+
+	throttle time.Duration
 }
 
 // ErrTruncated means that the log no longer reaches an offset that it had.
@@ -189,37 +192,48 @@ var ErrTruncated = errors.New("the log was truncated during the restore, perhaps
 
 const fetchBytes = 1 << 20
 
-// Fetch reads from an offset on, without waiting for new records.
-func (l *Log) Fetch(ctx context.Context, offset int64) (Fetched, error) {
+// fetchOnce sends one request, which does not wait for new records.
+func (l *Log) fetchOnce(ctx context.Context, leader kmsg.Requestor, offset int64, maxBytes int32) (Fetched, error) {
 	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = l.number, offset, fetchBytes
+	partition.Partition = l.number
+	partition.FetchOffset = offset
+	partition.PartitionMaxBytes = maxBytes
+	partition.CurrentLeaderEpoch = l.state.leaderEpoch
 	request := kmsg.NewPtrFetchRequest()
-	request.MaxBytes = fetchBytes
+	request.MaxBytes = maxBytes
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: l.topic.Name, TopicID: l.topic.id, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
 	var versioned kmsg.Request = request
 	if l.topic.ID() == "" {
 		versioned = fetchByName{request}
 	}
 	got := Fetched{From: offset}
-	err := l.atLeader(ctx, func(leader *kgo.Broker) error {
-		request.Topics[0].Partitions[0].CurrentLeaderEpoch = l.state.leaderEpoch
-		answer, err := leader.Request(ctx, versioned)
-		if err != nil {
-			return err
-		}
-		response := answer.(*kmsg.FetchResponse)
-		if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
-			return err
-		}
-		if len(response.Topics) == 0 && response.ThrottleMillis > 0 {
-			return kerr.ThrottlingQuotaExceeded // a broker answers with nothing while a quota is used up
-		}
-		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-			return errNoAnswer
-		}
-		p := &response.Topics[0].Partitions[0]
-		got.Batches, got.HighWatermark = p.RecordBatches, p.HighWatermark
-		return kerr.ErrorForCode(p.ErrorCode)
+	answer, err := leader.Request(ctx, versioned)
+	if err != nil {
+		return got, err
+	}
+	response := answer.(*kmsg.FetchResponse)
+	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
+		return got, err
+	}
+	if len(response.Topics) == 0 && response.ThrottleMillis > 0 {
+		got.throttle = time.Duration(response.ThrottleMillis) * time.Millisecond
+		return got, kerr.ThrottlingQuotaExceeded // a broker answers with nothing while a quota is used up
+	}
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		return got, errNoAnswer
+	}
+	p := &response.Topics[0].Partitions[0]
+	got.Batches = p.RecordBatches
+	got.HighWatermark = p.HighWatermark
+	return got, kerr.ErrorForCode(p.ErrorCode)
+}
+
+// Fetch reads from an offset on, without waiting for new records.
+func (l *Log) Fetch(ctx context.Context, offset int64) (Fetched, error) {
+	got := Fetched{From: offset}
+	err := l.atLeader(ctx, func(leader *kgo.Broker) (err error) {
+		got, err = l.fetchOnce(ctx, leader, offset, fetchBytes)
+		return err
 	})
 	if !errors.Is(err, kerr.OffsetOutOfRange) {
 		return got, err

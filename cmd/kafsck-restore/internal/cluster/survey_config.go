@@ -28,7 +28,7 @@ func (s *survey) readSettings(ctx context.Context) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	for topic := range inTopics(s.list).All {
 		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
-			ConfigNames: []string{"cleanup.policy", "remote.storage.enable", "retention.ms", "retention.bytes", uncleanSetting, throttledFollowers, throttledLeaders}})
+			ConfigNames: []string{"cleanup.policy", "remote.storage.enable", "retention.ms", "retention.bytes", "segment.bytes", uncleanSetting, throttledFollowers, throttledLeaders}})
 	}
 	response, err := ask[*kmsg.DescribeConfigsResponse](ctx, s.broker(up), request)
 	if err != nil {
@@ -61,6 +61,7 @@ func (p *surveyed) setSettings(settings []kmsg.DescribeConfigsResponseResourceCo
 		}
 	}
 	p.Settings.CleanupPolicy = strings.ReplaceAll(p.configs.Config("cleanup.policy"), " ", "")
+	p.Settings.SegmentBytes = p.configs.Number("segment.bytes", 0)
 	p.Settings.IsTiered = p.configs.Config("remote.storage.enable") == "true"
 	if allows, err := strconv.ParseBool(p.configs.Config(uncleanSetting)); err == nil {
 		p.Settings.AllowsUnclean = &allows

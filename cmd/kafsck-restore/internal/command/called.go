@@ -23,10 +23,15 @@ func (s *session) runCalled(ctx context.Context) (code int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var question restorecall.Question
-	if s.answer == restorecall.WantSurvey {
-		if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
-			return 0, fmt.Errorf("reading the question: %w", err)
-		}
+	var batches restorecall.BatchQuestion
+	switch s.answer {
+	case restorecall.WantSurvey:
+		err = json.NewDecoder(os.Stdin).Decode(&question)
+	case restorecall.WantBatches:
+		err = json.NewDecoder(os.Stdin).Decode(&batches)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("reading the question: %w", err)
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin) // after an error, the caller is gone too
@@ -37,8 +42,20 @@ func (s *session) runCalled(ctx context.Context) (code int, err error) {
 		return 0, s.printAnswer(ctx, healthTimeout, func(ctx context.Context) (any, error) { return s.client.Health(ctx) })
 	case restorecall.WantSurvey:
 		return 0, s.printAnswer(ctx, restorecall.SurveyTime, func(ctx context.Context) (any, error) { return s.client.Survey(ctx, &question) })
+	case restorecall.WantBatches:
+		return 0, s.printBatches(ctx, &batches)
 	}
 	return s.runAll(ctx)
+}
+
+func (s *session) printBatches(ctx context.Context, q *restorecall.BatchQuestion) error {
+	if err := s.connect(); err != nil {
+		return err
+	}
+	defer s.client.Close()
+	ctx, cancel := context.WithTimeout(ctx, restorecall.FetchTime)
+	defer cancel()
+	return s.client.Batches(ctx, q, s.stdout)
 }
 
 // printAnswer prints what a read of the cluster returns within a time.

@@ -188,7 +188,7 @@ func parseArguments(args []string) (*options, error) {
 		return nil, exit.Usagef("%v", err)
 	case o.help || o.version:
 		return o, nil
-	case o.answer == restorecall.WantSurvey:
+	case o.answer == restorecall.WantSurvey, o.answer == restorecall.WantBatches:
 		return o, o.checkAddresses()
 	case o.flags.NArg() != 1 || o.flags.Arg(0) == "":
 		return nil, exit.Usagef("give an incident's folder or one export, the file that kafsck export --lost --out wrote")

@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/lists"
+	"kafsck/repair"
+	"kafsck/repair/apply"
+)
+
+// This file gives kafsck repair PATH the batches of the running leaders.
+
+// maxElections is how often a repair begins again because a leader has changed.
+const maxElections = 2
+
+// askLeaders lets the next plan fetch batches. The result removes them.
+func (x *pathRepair) askLeaders() (remove func()) {
+	batches := clusterOf(x.req).NewBatches()
+	x.plan.leaders = &repair.Leaders{Fetch: batches.Fetch, Files: batches, Failed: x.unapplied, IsLastTry: x.elections == maxElections}
+	return func() { _ = batches.Close() } // the file has no name, and was only read
+}
+
+// giveUpPatches notes the logs whose patch is the cause of a failed run, and reports whether there are any. Nothing was changed
+// then, and a new plan moves them aside.
+func (x *pathRepair) giveUpPatches(plan *repair.Plan, err error) bool {
+	failed, isFailed := errors.AsType[*apply.Failed](err)
+	_, isFull := errors.AsType[*apply.NoSpace](err)
+	before := len(x.unapplied)
+	for a := range plan.Carried() {
+		switch {
+		case !a.FromLeader:
+		case isFull:
+			x.unapplied[a.Partition] = "the disk has no room for it"
+		case isFailed && (failed.Partition == a.Partition || failed.Partition == ""):
+			x.unapplied[a.Partition] = failed.What
+		}
+	}
+	return len(x.unapplied) > before
+}
+
+// beginAgain gives up a session, and asks the cluster and reads the files once more.
+func (x *pathRepair) beginAgain(ctx context.Context, old *session) error {
+	old.progress.Finish()
+	x.removeBatches()
+	x.app.Bits = 0
+	x.app.Aftermath = console.NothingChanged
+	x.unshown = nil
+	return x.repair(ctx, x.req.Paths, false)
+}
+
+// confirmable returns the values of --confirm. Whether a log is patched or moved depends on the cluster, so the name of the
+// action that a plan lacks is no mistake. Whoever allows the move allows the patch that replaces it.
+func (x *pathRepair) confirmable(plan *repair.Plan) []string {
+	if x.req.Bootstrap == "" {
+		return x.confirm
+	}
+	names := lists.Without(x.confirm, func(name string) bool {
+		kind := repair.Kind(name)
+		isPlanned := slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Kind == kind })
+		return !isPlanned && (kind == repair.Refetch || kind == repair.TakeRange)
+	})
+	for _, a := range plan.Actions {
+		if a.Confirm && slices.Contains(x.confirm, string(repair.Refetch)) && plan.TakesFromLeader(a.Partition) {
+			names = append(names, a.ID)
+		}
+	}
+	return names
+}

@@ -1,0 +1,36 @@
+package starts
+
+import (
+	"testing"
+
+	"kafsck/finding"
+	"kafsck/internal/base/decision"
+	"kafsck/repair"
+)
+
+func TestObstacleOfAPatchedLog(t *testing.T) {
+	patch := []repair.Action{{Kind: repair.TakeRange, Partition: "a-0", FromLeader: true}}
+	left := []repair.Left{{Code: string(finding.BatchCRCMismatch), Partition: "a-0"}}
+	for _, c := range []struct {
+		rule      string
+		plan      repair.Plan
+		isApplied bool
+		want      decision.Obstacle
+	}{
+		{"the patch has to be applied", repair.Plan{Actions: patch}, false, decision.Repair},
+		{"then nothing is in the way", repair.Plan{Actions: patch}, true, ""},
+		{"unless it needs a confirmation", repair.Plan{Actions: []repair.Action{{Partition: "a-0", FromLeader: true, Confirm: true}}}, true, decision.Repair},
+		{"or leaves a fault", repair.Plan{Actions: patch, Left: left}, true, decision.Refetch},
+		{"the patch of another log", repair.Plan{Actions: []repair.Action{{Partition: "b-0", FromLeader: true}}}, true, decision.Refetch},
+		{"a refused fetch", repair.Plan{Unpatched: []repair.Unpatched{{Partition: "a-0", Cause: "denied"}}}, false, decision.Refetch},
+		{"a damaged leader", repair.Plan{Unpatched: []repair.Unpatched{{Partition: "a-0", Cause: repair.LeaderDamaged}}, Left: left}, true, decision.NoIntactLeader},
+	} {
+		f := withDamagedLog(answerOf(t, `{}`, `{}`, `{}`))
+		f.Plan = NewPlan(&c.plan, c.isApplied)
+		log := &f.Case.Restart.OwnLogs[0]
+		log.Faults = []finding.Finding{{Code: finding.BatchCRCMismatch, Severity: finding.Damage, At: finding.Location{Partition: "a-0"}}}
+		if got := f.ofLog(log).Kind; got != c.want {
+			t.Errorf("%s: got %q, want %q", c.rule, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,97 @@
+// Package fit compares one segment with the files that Kafka has derived from it. It reads no other segment, so its cost does not
+// grow with the log.
+package fit
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	"kafsck/internal/base/lists"
+	"kafsck/internal/files/rofs"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// Result is what a check has found.
+type Result struct {
+	// IsDamaged is set unless the segment is only intact batches with ascending offsets, all below the next segment.
+	IsDamaged bool
+	// Misfits names its indexes that are missing or wrong, and the wrong producer snapshots that follow it. It is empty for a
+	// segment whose files the next start writes again.
+	Misfits []string
+}
+
+var damage = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.ZeroTail, replica.TornTail, replica.EmbeddedBatch,
+	replica.BaseOutOfLine, replica.EpochOutOfLine, replica.Backwards, replica.BelowSegment}
+
+// Check checks the segment of a directory that has some base offset.
+func Check(ctx context.Context, dir *logdir.Partition, base int64) (r Result, err error) {
+	source, end := alone(dir, base)
+	log, err := replica.Read(ctx, source, replica.Options{Files: true})
+	if err != nil {
+		return r, err
+	}
+	r.IsDamaged = log.LogEndOffset > end || log.Anomalies.Any(func(a replica.Anomaly) bool { return slices.Contains(damage, a.Kind) })
+	if end == math.MaxInt64 && !dir.LogDir.CleanShutdown {
+		return r, nil
+	}
+	for _, a := range log.Anomalies.Kept {
+		if name := misfit(&a, base); name != "" {
+			r.Misfits = lists.AppendNew(r.Misfits, name)
+		}
+	}
+	slices.Sort(r.Misfits)
+	return r, nil
+}
+
+// alone returns a log of one segment, and the base offset of the next. An empty segment stands for that, so that the first is
+// still a closed one.
+func alone(dir *logdir.Partition, base int64) (source replica.Source, end int64) {
+	part := new(*dir)
+	part.Segments = nil
+	source = replica.Source{Partition: part, State: replica.Live}
+	for _, s := range dir.Segments {
+		switch {
+		case s.Suffix != logdir.NoSuffix, s.BaseOffset < base:
+		case s.BaseOffset == base:
+			part.Segments = append(part.Segments, s)
+			source.Segments = append(source.Segments, s)
+		case s.Log == nil:
+			part.Segments = append(part.Segments, &logdir.Segment{BaseOffset: s.BaseOffset, Snapshot: s.Snapshot})
+		default:
+			nothing := rofs.Sections{s.Log.Name: io.NewSectionReader(strings.NewReader(""), 0, 0)}
+			next := &logdir.Segment{BaseOffset: s.BaseOffset, Snapshot: s.Snapshot, Log: logdir.LogFile(nothing, s.Log.Name, s.BaseOffset, 0)}
+			part.Segments = append(part.Segments, next)
+			source.Segments = append(source.Segments, next)
+			return source, s.BaseOffset
+		}
+	}
+	return source, math.MaxInt64
+}
+
+// misfit returns the name of the file that an anomaly shows to be missing or wrong, or "".
+func misfit(a *replica.Anomaly, base int64) string {
+	named := func(ext string) string { return fmt.Sprintf("%020d%s", base, ext) }
+	switch {
+	case a.Kind == replica.NotCompared:
+		return ""
+	case a.File != nil && a.File.Kind == logdir.KindProducerSnapshot:
+		if a.File.BaseOffset > base {
+			return a.File.Name
+		}
+	case a.Segment != 0:
+	case a.File != nil:
+		return a.File.Name
+	case a.Kind == replica.IndexMissing:
+		return named(".index")
+	case a.Kind == replica.TimeIndexMissing:
+		return named(".timeindex")
+	case a.Kind == replica.TxnIndexMismatch, a.Kind == replica.TxnIndexBehind:
+		return named(".txnindex")
+	}
+	return ""
+}
