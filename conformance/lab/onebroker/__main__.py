@@ -11,7 +11,7 @@ from kafkalab import Cluster
 from secured import Security
 from zookeeper import ZooKeeperCluster
 
-from onebroker import asked_incidents, incidents
+from onebroker import asked_incidents, incidents, patched
 from onebroker.asking import AskingOperator
 from onebroker.operator import Operator
 from onebroker.scene import SICK, Scene
@@ -115,7 +115,10 @@ def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
         chosen = [*asked_incidents.WITH_CONTROLLER, *chosen]
     elif "--ask" in words and chosen is incidents.WITH_KRAFT:
         chosen = [*incidents.ONLY_ASKED, *chosen]
-    chosen = [incident for incident in chosen if incident.__name__ in words] or chosen
+    faults = [fault for word in words if "--ask" in words for fault in patched.BY_FLAG.get(word, [])]
+    if any(x.__name__ in words for x in (*chosen, *faults)):
+        chosen = [incident for incident in chosen if incident.__name__ in words]
+        faults = [fault for fault in faults if fault.__name__ in words]
     scene = None
     try:
         lab.up()
@@ -123,7 +126,8 @@ def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
             security.grant()
         scene = Scene(lab, {"segment.bytes" if "--zookeeper" in words else "internal.segment.bytes": 8192}, security)
         assert not scene.unread()
-        rows = [(play_asking if "--ask" in words else play)(str(Path(kafsck).resolve()), scene, incident) for incident in chosen]
+        rows = [patched.play(str(Path(kafsck).resolve()), scene, fault) for fault in faults]
+        rows += [(play_asking if "--ask" in words else play)(str(Path(kafsck).resolve()), scene, incident) for incident in chosen]
         scene.ended.set()
         scene.traffic.join()
         columns = "Checks by eye | Afterwards" if "--ask" in words else "Lines | Records only in a kept file"

@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from onebroker import conditions
-from onebroker.incidents import ALONE_SECONDS, CHECKPOINT_SECONDS, Incident, clean_stop, flip, segments
+from onebroker.incidents import ALONE_SECONDS, CHECKPOINT_SECONDS, Incident, clean_stop, flip_last, segments
 from onebroker.scene import ANY_CONDITION, SICK, SOLO, Scene
 
 PEER = 3
@@ -48,7 +48,7 @@ def two_logs_while_eligible(s: Scene) -> None:
     clean_stop(s)
     s.lab.until("the broker to be in the ELR", lambda: all(s.lab.part(topic)["elr"] == [SICK] for topic in topics))
     for topic in topics:
-        flip(s.data / f"{topic}-0")
+        flip_last(s.data / f"{topic}-0")
     restart_peer_around_start(s, *topics)
 
 
@@ -62,7 +62,7 @@ def unclean_elections_allowed(s: Scene) -> None:
     add_topic(s, "risky", unclean_leader_election_enable="true")
     s.cleanups.append(check_setting)
     clean_stop(s)
-    flip(s.data / "risky-0")
+    flip_last(s.data / "risky-0")
     restart_peer_around_start(s, "risky")
 
 
@@ -80,7 +80,7 @@ def eligible_during_maintenance(s: Scene) -> None:
     s.lab.stop(1)
     time.sleep(ALONE_SECONDS)
     clean_stop(s)
-    flip(s.data / "paired-0")
+    flip_last(s.data / "paired-0")
     s.remedies[ANY_CONDITION] = end_maintenance
 
 
@@ -124,7 +124,7 @@ def no_room_to_catch_up(s: Scene) -> None:
     time.sleep(CHECKPOINT_SECONDS)
     clean_stop(s)
     s.lab.produce("bulk", "new-", 360, partition=1, size=105_000, group=5)
-    flip(s.data / "bulk-0")
+    flip_last(s.data / "bulk-0")
     s.remedies["space-free"] = enlarge_volume
 
 

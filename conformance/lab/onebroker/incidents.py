@@ -87,6 +87,14 @@ def flip(partition: Path) -> bytes:
     return batch
 
 
+def flip_last(partition: Path) -> None:
+    """Damage the last batch. No later one can confirm the leader's, so the log has to be fetched again."""
+    log = segments(partition)[-1]
+    data = bytearray(log.read_bytes())
+    data[-3] ^= 4
+    rewrite(log, bytes(data))
+
+
 def flipped_bit(s: Scene) -> None:
     """The broker keeps running, unless it is the only one."""
     if len(s.nodes) == 1:
@@ -191,7 +199,7 @@ def refetch_during_maintenance(s: Scene) -> None:
     s.lab.stop(1)
     time.sleep(ALONE_SECONDS)
     clean_stop(s)
-    flip(s.data / "loose-0")
+    flip_last(s.data / "loose-0")
     s.after_start = end_maintenance
 
 
