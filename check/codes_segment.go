@@ -75,7 +75,7 @@ var segmentCodes = inScope(ScopeSegment, []Code{
 	{Code: finding.SegmentOverlap, Traits: LogEdit, Plan: damage, Scope: ScopeReplica, Severities: severities(note, warning, damage),
 		When:     "a warning if the file is no longer in use; a note if a compacted partition's folder may have been copied while the cleaner worked",
 		Meaning:  "A segment begins below the end of the one before it.",
-		How:      "A segment copied back by hand, an interrupted segment replacement, or a changed base offset in a file name.",
+		How:      "A compacted log that was copied twice into one folder, a segment copied back by hand, an interrupted segment replacement, or a changed base offset in a file name.",
 		Kafka:    "Accepts it silently. Readers may see the same offsets twice, or skip some.",
 		Do:       "kafsck repair plan removes the duplicates. kafsck ls shows the segments, and kafsck diff shows which ones the other replicas have.",
 		DoByHand: "kafsck ls shows the segments, and kafsck diff shows which ones the other replicas have."},

@@ -372,6 +372,11 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 	if s := summaries[code]; s != nil {
 		summary = s
 	}
+	if code == finding.SegmentOverlap && v.s.Compacted {
+		summary = func(int) string {
+			return words.Count(len(v.overlap), "old segment lies", "old segments lie") + " within the range of a compacted one"
+		}
+	}
 	first := list[0]
 	f := raise(code, d.severity, v.location(first), summary(n))
 	f.Count = n

@@ -113,7 +113,9 @@ func (l *Log) findAstrayOffsets(ctx context.Context) error {
 	if (l.Ascending && !l.mayBeAstray) || l.Swapped { // the cleaner's output may overlap the segments that it replaces
 		return nil
 	}
-	found, err := l.corrector().FindAstray(ctx, l.Blocks(math.MinInt64, math.MaxInt64))
+	corrector := l.corrector()
+	corrector.CleanedBelow, _ = l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	found, err := corrector.FindAstray(ctx, l.Blocks(math.MinInt64, math.MaxInt64))
 	if err != nil || len(found) == 0 {
 		return err
 	}

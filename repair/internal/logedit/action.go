@@ -20,13 +20,15 @@ type remedy struct {
 }
 
 var (
-	cutTail     = remedy{plan.CutTail, false, "removes %s after the last intact batch", ""}
-	swapBatches = remedy{plan.Reorder, false, "swaps the batches at %s", ""}
-	takeBatches = remedy{plan.TakeRange, false, "%s", ""}
-	dropFiller  = remedy{plan.Quarantine, false, "removes %s", "those bytes hold no records"}
-	dropRepeat  = remedy{plan.Quarantine, false, "moves the second batch at %s to the backup and keeps the first", "the first is identical to it, or another replica has the first"}
-	dropRival   = remedy{plan.Quarantine, true, dropRepeat.does, "no other replica among the inputs shows which of the two is right, so you must decide; save both first"}
-	dropDamage  = remedy{plan.Quarantine, true, "moves the damaged data at %s to the backup",
+	cutTail      = remedy{plan.CutTail, false, "removes %s after the last intact batch", ""}
+	swapBatches  = remedy{plan.Reorder, false, "swaps the batches at %s", ""}
+	takeBatches  = remedy{plan.TakeRange, false, "%s", ""}
+	dropFiller   = remedy{plan.Quarantine, false, "removes %s", "those bytes hold no records"}
+	dropRepeat   = remedy{plan.Quarantine, false, "moves the second batch at %s to the backup and keeps the first", "the first is identical to it, or another replica has the first"}
+	dropRival    = remedy{plan.Quarantine, true, dropRepeat.does, "no other replica among the inputs shows which of the two is right, so you must decide; save both first"}
+	dropReplaced = remedy{plan.Quarantine, true, "moves %s to the backup",
+		"the cleaner has merged them into the segment before them, which stays. A folder that was copied to twice has both"}
+	dropDamage = remedy{plan.Quarantine, true, "moves the damaged data at %s to the backup",
 		"no other replica among the inputs has these offsets intact and also matches the batches before and after them"}
 	dropUndecodable = remedy{plan.Quarantine, true, "moves the batches with unreadable records at %s to the backup",
 		"no matching replica among the inputs has a readable version, and consumers may fail on such a batch or skip records; save its readable records first"}
@@ -40,6 +42,9 @@ var (
 	truncate = remedy{plan.Truncate, true, "truncates the log, which moves %s to the backup", ""}
 )
 
+// shownClaims is how many ranges describeClaims names for one hole.
+const shownClaims = 20
+
 // seriousness orders the kinds of remedies. The one action for a log is named after its most serious remedy.
 var seriousness = []plan.Kind{plan.CutTail, plan.Reorder, plan.TakeRange, plan.Quarantine, plan.Truncate}
 
@@ -48,6 +53,7 @@ func (s *editor) describe() {
 	s.Action.Kind = plan.CutTail
 	for _, h := range s.holes {
 		s.describeHole(h)
+		s.describeClaims(h)
 		s.describeDuplicates(h)
 	}
 	for _, pair := range s.log.Swaps {
@@ -138,6 +144,18 @@ func (s *editor) describeHole(h *hole) {
 	if h.Next == nil && h.kind == damagedBytes && !s.Truncated {
 		s.clauses = append(s.clauses, fmt.Sprint("the log ends at offset ", h.From))
 	}
+}
+
+// describeClaims states the offsets of the intact batches that a hole drops as misplaced, in case their headers are right.
+func (s *editor) describeClaims(h *hole) {
+	if len(h.claimed) == 0 {
+		return
+	}
+	var ranges []string
+	for _, r := range h.claimed {
+		ranges = append(ranges, words.Span(r.From, r.To))
+	}
+	s.Evidence = lists.AppendNew(s.Evidence, "it removes batches with a valid CRC, whose headers have the offsets "+words.Some(ranges, shownClaims))
 }
 
 // extendToWatermark widens damage at the end of the log, if some of its bytes have no readable header. The high watermark

@@ -17,6 +17,13 @@ const maxDuplicates = 64
 
 // describeDuplicates drops the batches of a hole that repeat the offsets of earlier batches.
 func (s *editor) describeDuplicates(h *hole) {
+	if s.areReplacedSegments(h) {
+		all := h.repeated
+		s.use(dropReplaced, "the old segments at "+words.Offsets(all.From, all.To),
+			plan.PlanLoss{From: all.From, To: all.To, HeldBy: []int32{}, Note: "only the records that the cleaner has removed"})
+		s.changedAt(all.From)
+		return
+	}
 	for i := range h.duplicates {
 		d, r := &h.duplicates[i], dropRival
 		if s.firstIsRight(d) {
@@ -29,6 +36,23 @@ func (s *editor) describeDuplicates(h *hole) {
 	if l := s.remainingDuplicatesLoss(h); l != nil {
 		s.use(dropRival, words.Offsets(l.From, l.To), *l)
 	}
+}
+
+// areReplacedSegments reports whether the duplicates of a hole are old segments within the range of a compacted one. That
+// segment then lacks some of their batches, and has the others in the same epochs.
+func (s *editor) areReplacedSegments(h *hole) bool {
+	if !s.target.Compacted || len(h.duplicates) == 0 || h.duplicates[0].Position > 0 {
+		return false
+	}
+	isCleaned := false
+	for d := range lists.Pointers(h.duplicates) {
+		kept := s.Find(s.Copy.Log, d.Base, func(b *replica.Block) bool { return b.Flaws == 0 && b.Base == d.Base })
+		if kept != nil && kept.Epoch != d.WrittenEpoch {
+			return false
+		}
+		isCleaned = isCleaned || kept == nil || kept.Records < d.Records
+	}
+	return isCleaned
 }
 
 func repeats(d, b *replica.Block) bool {

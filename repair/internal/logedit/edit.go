@@ -99,6 +99,8 @@ type hole struct {
 	intact          bool            // some batch in it passes its CRC
 	duplicates      []replica.Block // the first maxDuplicates batches that repeat earlier offsets
 	moreDuplicates  int             // the number of further duplicates
+	repeated        replica.Span    // from the first offset of all duplicates to the last
+	claimed         []replica.Span  // the offsets in the headers of the other batches that pass their CRC
 
 	patch splice.Patch
 	// In a compacted log, same means that the patch has exactly the original batches. fewer means that it may lack
@@ -125,6 +127,7 @@ func (h *hole) filled() bool { return h.patch.Batches > 0 }
 // stretch is a run of bytes that stays.
 type stretch struct {
 	placement.Extent
+	base    int64 // its first offset
 	suspect *hole // the suspectEpoch hole that it belongs to, or nil
 }
 

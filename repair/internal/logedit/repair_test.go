@@ -3,6 +3,7 @@ package logedit_test
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"testing"
 
 	"kafsck/internal/testing/plantest"
@@ -132,6 +133,33 @@ func TestCompactedLog(t *testing.T) {
 		{"A replica that has diverged cannot help", []string{first + "10-19! 20-29 | 30-39", first + "e1 10-19 20-29 | 30-39"},
 			outcome{plan.Quarantine, "0-9 20-29 | 30-39", "10-19[]", true}},
 	})
+}
+
+func TestOldSegmentsBesideCompactedOne(t *testing.T) {
+	const old = "| 10-19 20-29 | 30-39 40-49 "
+	checkRules(t, []rule{
+		{"The compacted segment stays, and the old ones go", []string{"|0 20-29(deltas=9) 50-59 " + old + "| 60-69 cleaner=60"},
+			outcome{plan.Quarantine, "|0 20-29 50-59 | 60-69", "10-49[]", true}},
+		{"The cleaner's checkpoint is enough if the compacted segment has no gap", []string{"|0 40-49(deltas=9) 50-59 " + old + "| 60-69 cleaner=60"},
+			outcome{plan.Quarantine, "|0 40-49 50-59 | 60-69", "10-49[]", true}},
+		{"The time index confirms a single batch", []string{"|0 50-59(deltas=9) [file 00000000000000000000.timeindex hex=0000018bcfe5683b0000003b] " + old + "| 60-69 cleaner=60"},
+			outcome{plan.Quarantine, "|0 50-59 | 60-69", "10-49[]", true}},
+		{"Old batches after the compacted segment's end stay, in a segment that hides nothing", []string{"|0 20-29(deltas=9) 30-39 " + old + "| 60-69 cleaner=60"},
+			outcome{plan.Quarantine, "|0 20-29 30-39 | 40-49 | 60-69", "10-39[]", true}},
+		{"A segment that was overwritten with a later one replaces nothing", []string{"0-9 |10 50-59 60-69 | 30-39 40-49 | 50-59 60-69"},
+			outcome{plan.Quarantine, "0-9 | 30-39 40-49 | 50-59 60-69", "10-29[]", true}},
+	})
+}
+
+func TestDroppedBatchWithValidCRCIsNamed(t *testing.T) {
+	t.Parallel()
+	p, err := actions.Build(t.Context(), plantest.Draw(t, "0-9 |10 50-59 60-69 | 30-39 40-49 | 50-59 60-69").Open(t), actions.BuildOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return strings.Contains(a.Why, "have the offsets 50–69") }) {
+		t.Errorf("no action states the offsets in the headers: %+v", p.Actions)
+	}
 }
 
 func TestTruncation(t *testing.T) {

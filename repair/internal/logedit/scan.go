@@ -1,6 +1,7 @@
 package logedit
 
 import (
+	"math"
 	"slices"
 
 	"kafsck/internal/base/lists"
@@ -90,7 +91,7 @@ func (s *editor) keepBatch(b *replica.Block, suspect *hole) {
 	if last := lists.LastOrNil(s.keep); last != nil && last.suspect == suspect && last.End() == e.Place && (h == nil || h.Place != e.Place) {
 		last.Length += b.Length
 	} else {
-		s.keep = append(s.keep, stretch{e, suspect})
+		s.keep = append(s.keep, stretch{e, b.Base, suspect})
 	}
 	if s.last, s.scanned[b.Segment] = b, e.End().Position; suspect == nil {
 		s.Kept = s.Kept.Add(b.Epoch, b.Base, b.Next())
@@ -101,6 +102,10 @@ func (s *editor) keepBatch(b *replica.Block, suspect *hole) {
 func (s *editor) addUnusable(b *placement.Batch) {
 	h := s.openHole(b.Segment, b.Position)
 	if b.Class == placement.Duplicate {
+		if len(h.duplicates) == 0 {
+			h.repeated.From = b.Base
+		}
+		h.repeated = replica.Span{From: min(h.repeated.From, b.Base), To: max(h.repeated.To, b.Next())}
 		if len(h.duplicates) < maxDuplicates {
 			h.duplicates = append(h.duplicates, b.Block)
 		} else {
@@ -116,7 +121,10 @@ func (s *editor) addUnusable(b *placement.Batch) {
 	if b.Flaws == replica.BadCRC && len(h.Headers) < MaxHoles {
 		h.Headers, h.sum = append(h.Headers, b.Block), h.sum+b.CRC
 	}
-	h.intact = h.intact || b.Astray() || b.Flaws&(replica.BadCRC|replica.Unreadable) == 0
+	if b.Astray() || b.Flaws&(replica.BadCRC|replica.Unreadable) == 0 {
+		h.intact = true
+		h.claim(&b.Block)
+	}
 	if h.unproven || b.Records < 0 || b.Flaws&replica.Unreadable != 0 {
 		h.records = -1
 	} else if h.records >= 0 {
@@ -244,4 +252,16 @@ func (s *editor) addHole(h *hole) {
 	if s.TooDamaged = len(s.holes) >= MaxHoles; !s.TooDamaged {
 		s.holes = append(s.holes, h)
 	}
+}
+
+// claim notes the offsets that the header of a batch has. Beyond MaxHoles ranges, the last one includes all others.
+func (h *hole) claim(b *replica.Block) {
+	from := min(b.WrittenBase, math.MaxInt64-math.MaxInt32-1)
+	s := replica.Span{From: from, To: from + min(max(b.WrittenSpan(), 1), math.MaxInt32)}
+	last := lists.LastOrNil(h.claimed)
+	if last != nil && (last.To == s.From || len(h.claimed) == MaxHoles) {
+		*last = replica.Span{From: min(last.From, s.From), To: max(last.To, s.To)}
+		return
+	}
+	h.claimed = append(h.claimed, s)
 }

@@ -55,10 +55,14 @@ func entireFile(p *assemble.Planner, c *incident.Copy, segment int) []plan.Piece
 func (s *editor) layOut() (layout assemble.Layout) {
 	config, holes := s.Partition.Config(), s.holes
 	s.segmentBytes = cmp.Or(config.Get(clusterstate.InternalSegmentBytes).Int(), config.Get(clusterstate.SegmentBytes).Int())
-	for _, x := range s.keep {
+	for i, x := range s.keep {
 		own := s.log.Segments[x.Segment].BaseOffset
 		for ; len(holes) > 0 && holes[0].Compare(x.Place) <= 0; holes = holes[1:] {
 			h := holes[0]
+			beginsSegment := i > 0 && s.keep[i-1].Segment < x.Segment
+			if beginsSegment && len(h.duplicates) > 0 && own < h.From {
+				s.rolled = max(s.rolled, x.base) // with its old name, the rest of this segment would hide the end of the one before it
+			}
 			if s.layOutPatch(&layout, h); h.filled() && h.Next != nil && placement.ExtentOf(h.Next).Place == x.Place {
 				s.rollIfFull(layout, own, h.Next.Base, x.Length)
 			}

@@ -108,6 +108,9 @@ func (c *Corrector) tooHigh(floor int64, b *block.Block, following []block.Block
 	contradicts := func(base int64) bool { return base < b.Next() && base >= floor && base-floor >= b.WrittenSpan() }
 	isLastSegment := b.Segment == len(c.Segments)-1
 	nextSegmentContradicts := !isLastSegment && contradicts(c.Segments[b.Segment+1].BaseOffset)
+	if nextSegmentContradicts && c.isInMergedSegment(b, following) {
+		return false
+	}
 
 	if len(following) == 0 {
 		// A broker rolls the segment before an offset would overflow its index, and the cleaner leaves the

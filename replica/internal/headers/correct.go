@@ -16,6 +16,8 @@ type Corrector struct {
 	Checkpoint []epoch.Entry // the log's leader-epoch-checkpoint
 	// HighWatermark and RecoveryPoint are nil if they are unknown.
 	HighWatermark, RecoveryPoint *int64
+	// CleanedBelow is the log's line in cleaner-offset-checkpoint, or 0.
+	CleanedBelow int64
 	// Dense is true if no gap and no compacted batch has been found, so offsets should be consecutive.
 	Dense  bool
 	Doubts []Doubt
