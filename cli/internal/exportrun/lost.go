@@ -75,6 +75,11 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 	if c, _ := verdict.AwaitedLeader(p); c != nil {
 		return c, "the log that Kafka elects next"
 	}
+	// If only the choice of the leader can lose records, the export has to wait for it.
+	hasLost := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() })
+	if c := p.StandIn(); c != nil && (hasLost || !slices.ContainsFunc(p.Candidates, verdict.Loses)) {
+		return c, "the most recent log, since there is no leader"
+	}
 	ruling := &p.Ruling
 	if !ruling.Judged || ruling.Leader == nil {
 		return nil, "cannot determine what is lost; " + cmp.Or(ruling.Reason, ruling.Why)

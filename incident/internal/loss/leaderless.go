@@ -47,6 +47,9 @@ func (j *Finder) findWithoutLeader() error {
 		setAside = takeSetAside(p, newest)
 		a.addReported(beforeKeptEnds(p, newest, setAside)...)
 		markUnseenForks(p, newest, setAside)
+		if err := j.addTracesOfStandIn(a, setAside); err != nil {
+			return err
+		}
 	}
 	a.addAcknowledged(acked...)
 	traces := a.losses()
@@ -56,12 +59,35 @@ func (j *Finder) findWithoutLeader() error {
 	return nil
 }
 
+// addTracesOfStandIn enters what the groups' commits, the metadata and the server logs show beyond all replicas, as addTraces
+// does under a leader.
+func (j *Finder) addTracesOfStandIn(a *account, setAside []model.Loss) error {
+	p := j.p
+	log := p.StandIn()
+	if log == nil {
+		return nil
+	}
+	candidate, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == log.Broker })
+	isRange := func(l model.Loss) bool { return l.From != nil && l.To != nil }
+	a.explained = append(a.explained, lists.Filter(slices.Concat(setAside, candidate.Losses), isRange)...)
+	readEarly, err := j.readBeforeWritten(log)
+	if err != nil {
+		return err
+	}
+	recovered, err := j.recoveryTraces(log)
+	if err != nil {
+		return err
+	}
+	reported := slices.Concat(j.consumedTraces(log), j.readBeyondEveryEnd(log), emptyLeaderTraces(p, log), readEarly)
+	a.addReported(withoutSkewedTraces(p, log, forkReachesEnd(p, log, reported), reported)...)
+	a.addReported(recovered...)
+	return nil
+}
+
 // takeSetAside removes from the candidates the records that no election can keep, and returns them. Every replica has dropped
 // those already, and only .deleted files, a -stray directory, an earlier copy or a file of prestart have them.
 func takeSetAside(p *model.Partition, newest *model.Copy) []model.Loss {
-	last := p.Metadata.Last()
-	hasAllReplicas := last != nil && !slices.ContainsFunc(last.Replicas, p.Cluster.IsAbsent) && len(p.Candidates) == len(p.Live())
-	if !hasAllReplicas {
+	if !p.HasAllReplicas() {
 		return nil
 	}
 	reference, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == newest.Broker })

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -20,7 +21,7 @@ func (g *Groups) Exported(p *model.Partition) (out []groupreset.Reader) {
 		}
 		return out
 	}
-	leader := p.LossBaseline()
+	leader := cmp.Or(p.LossBaseline(), p.StandIn())
 	if leader == nil || slices.Contains(model.InternalTopics, p.Topic) {
 		return nil
 	}

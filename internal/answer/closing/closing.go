@@ -261,6 +261,10 @@ func (x *check) partition(old, now *incident.Partition) {
 	a := &account{check: x, old: old, now: now, key: [2]string{old.Name, old.TopicID}}
 	if now != nil {
 		a.leader = now.Ruling.LeaderCopy
+		if a.leader == nil && len(now.Live()) == 1 { // of several replicas, the one that is elected may lack records
+			a.leader = now.StandIn()
+		}
+		a.findStranded()
 	}
 	if a.leader == nil && (now != nil || HasTopic(x.now.Clusters, old.Topic)) {
 		if len(keep.Sources(old)) > 0 && !accepted() {

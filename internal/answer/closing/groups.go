@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 )
@@ -32,6 +33,30 @@ func (a *account) findSkips() {
 			a.addSkip(&c, receipt.Span{From: m.SkipFrom, To: m.SkipTo})
 		}
 	}
+}
+
+// findStranded notes the groups that are still beyond the end of a log that lost records, and that no restore has dealt with.
+// It needs no leader.
+func (a *account) findStranded() {
+	losses := a.losses[a.key]
+	if !slices.ContainsFunc(losses, func(l incident.Loss) bool { return l.Counts() }) || a.recreated() {
+		return
+	}
+	groups := a.groups(a.ctx)
+	readers := groups.ReadersOf(a.now, a.leader, losses)
+	for _, c := range groups.PositionsIn(a.now) {
+		m := readers.Meet(&c)
+		if m.Kind == incident.BeyondEnd && m.Skip == incident.WillSkip && !a.hasRestoreSeen(c.Group) {
+			a.Stranded = lists.AppendNew(a.Stranded, StrandedGroup{Group: c.Group, Partition: a.now.Name})
+		}
+	}
+}
+
+// hasRestoreSeen reports whether a receipt has a group's position in this partition. The inputs may be older than its reset.
+func (a *account) hasRestoreSeen(group string) bool {
+	isHere := func(p receipt.Position) bool { return p.Topic == a.now.Topic && p.Partition == a.now.Number }
+	isGroup := func(g receipt.Group) bool { return g.ID == group && slices.ContainsFunc(g.Positions, isHere) }
+	return slices.ContainsFunc(a.Receipts.Receipts(), func(r *receipt.Receipt) bool { return slices.ContainsFunc(r.Groups, isGroup) })
 }
 
 func (a *account) addSkip(c *incident.Commit, skipped receipt.Span) {

@@ -6,6 +6,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/keep"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
 	"kafsck/logdir"
@@ -81,6 +82,8 @@ type Result struct {
 	// Skipping are the groups that have skipped records after a loss, or may have. It is empty once a restore has judged
 	// the groups, and keeps no incident open.
 	Skipping []receipt.Group
+	// Stranded are the positions that are still beyond the end of a log that lost records.
+	Stranded []StrandedGroup
 	// Outdated is set if a receipt lists offsets that the new logs do not reach, and those may be older than the restore.
 	Outdated bool
 	// Errors are the failed reads of the first evidence.
@@ -133,6 +136,20 @@ func (g *Gap) HasRecords() bool {
 		holds := len(keep.Intact(g.Partition, c).Lacks(g.To-1, g.To, g.Epoch)) == 0
 		return holds && c.Log.Lacks(g.To-1, g.To, bundle.Records) == nil
 	})
+}
+
+// StrandedGroup is a group that will skip new records of a partition unless it is reset.
+type StrandedGroup struct {
+	Group     string `json:"group"`
+	Partition string `json:"partition"`
+}
+
+// StrandedGroups returns the names of the groups in Stranded.
+func (r *Result) StrandedGroups() (names []string) {
+	for _, s := range r.Stranded {
+		names = append(names, s.Group)
+	}
+	return lists.Distinct(names)
 }
 
 // OpenTransaction is a transaction without a marker of its own in the new log.

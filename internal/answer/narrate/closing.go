@@ -148,6 +148,7 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	} else if gone.Partitions > 0 || x.Permanent.Traceless() {
 		add("not known", "whether records are lost that "+words.If(slices.Equal(where, []verdict.Whereabouts{verdict.OnNoDisk}), "no disk had", "no evidence has"))
 	}
+	add("will skip", stranded(r.Stranded))
 	add("readable", Undone(r.Undone))
 	add("not known", UnprovedTransactions(r.Unproved))
 	add("undetermined", StayedUndetermined(x.Permanent.Undetermined()))
@@ -164,6 +165,14 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	add("prestart", prestartFiles(x))
 	add("from now on", words.If(x.Closed, "kafsck report on this folder writes the postmortem, and --known with it keeps these losses out of later runs", ""))
 	return out
+}
+
+func stranded(list []closing.StrandedGroup) string {
+	var places []string
+	for _, s := range list {
+		places = append(places, "group "+s.Group+" in "+s.Partition)
+	}
+	return words.When(len(list) > 0, words.Some(places, shownTopics)+": the committed offset is beyond the log end")
 }
 
 // UnprovedTransactions says which commits are not known, or returns "".

@@ -45,6 +45,10 @@ func (r *runbook) rebuilt() *repair.Plan {
 func (r *runbook) resetGroups() {
 	const goOn = "Run the resets that this prints, if any, and then go on with this list."
 	switch readers := r.restart.Readers; {
+	case r.check() != nil && len(r.check().Stranded) > 0 && !r.restoresFolder():
+		stranded := r.check().StrandedGroups()
+		r.add(steps.ResetGroups, "reset the groups", nil, "%s still beyond the end of a log that lost records, and will skip new ones. %s",
+			words.Plural(len(stranded), "Group ", "Groups ")+words.Few(stranded, examples)+words.Plural(len(stranded), " is", " are"), goOn).Command = r.Again("groups")
 	case r.firstExtension() != nil:
 	case r.rebuilt() != nil && !r.Folder.Closes && !r.restoresFolder():
 		r.add(steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. %s", goOn).Command = r.Again("groups")
