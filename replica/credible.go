@@ -37,3 +37,39 @@ func (l *Log) checkpointedStart() (offset int64, ok bool) {
 	}
 	return l.Partition.LogDir.LogStarts.Line(l.Partition)
 }
+
+// ShownEpochs returns the leader epochs of the offsets [from, to), which may be damaged or missing, or nil unless the
+// batches around them or the credible checkpoint show all of them. The last entry of a checkpoint has no end, so it shows
+// nothing beyond the log.
+func (l *Log) ShownEpochs(from, to int64) (epochs []int32) {
+	if !l.Ascending || from >= to {
+		return nil
+	}
+	before := int32(-1)
+	after := int32(-1)
+	for _, r := range l.Lineage {
+		if r.From <= from {
+			before = r.Epoch
+		}
+		if r.To >= to && after < 0 {
+			after = r.Epoch
+		}
+	}
+	if before >= 0 && before == after {
+		return []int32{before}
+	}
+	entries := epoch.Load(l.Credible())
+	first := entries.EpochFor(from)
+	last := entries.EpochFor(to - 1)
+	isBounded := last < entries.Latest() || last == after
+	fitsBatches := first >= max(before, 0) && (after < 0 || (last <= after && entries.Has(after)))
+	if !isBounded || !fitsBatches {
+		return nil
+	}
+	for _, e := range entries {
+		if first <= e.Epoch && e.Epoch <= last {
+			epochs = append(epochs, e.Epoch)
+		}
+	}
+	return epochs
+}

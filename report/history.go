@@ -68,14 +68,15 @@ type uncleanElectionLine struct {
 }
 
 type lostByLine struct {
-	From      *int64           `json:"from"`
-	To        *int64           `json:"to"`
-	Records   *int64           `json:"records"`
-	Epochs    []int32          `json:"epochs"`
-	Basis     string           `json:"basis"`
-	ToExact   bool             `json:"toExact"`
-	Committed commitment.Grade `json:"committed"`
-	HeldBy    []brokerID       `json:"heldBy"`
+	From          *int64           `json:"from"`
+	To            *int64           `json:"to"`
+	Records       *int64           `json:"records"`
+	Epochs        []int32          `json:"epochs"`
+	EpochsCertain bool             `json:"epochsCertain"`
+	Basis         string           `json:"basis"`
+	ToExact       bool             `json:"toExact"`
+	Committed     commitment.Grade `json:"committed"`
+	HeldBy        []brokerID       `json:"heldBy"`
 }
 
 type metadataEventLine struct {
@@ -216,7 +217,8 @@ func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
 		}
 		l.Time, l.TimeMs = timestamp(c.TimeMs)
 		for _, x := range u.Losses {
-			lost := lostByLine{x.From, x.To, x.Records, orEmpty(x.Epochs), x.Basis, x.ToExact, x.Committed, brokersOf(x.HeldBy)}
+			epochs, areCertain := x.WrittenIn()
+			lost := lostByLine{x.From, x.To, x.Records, orEmpty(epochs), areCertain, x.Basis, x.ToExact, x.Committed, brokersOf(x.HeldBy)}
 			l.Losses = append(l.Losses, lost)
 		}
 		j.Line(l)

@@ -33,6 +33,7 @@ func (j *Finder) Find() error {
 	if r.Basis == model.LeaderByCluster {
 		j.settleBesideCluster()
 	}
+	nameEpochs(j.p)
 	return withdrawUnreadable(j.p)
 }
 
@@ -186,26 +187,26 @@ func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
 	if leader.IsOutline {
 		return goneBesideOutline(p, leader, h)
 	}
-		from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h), p.DeletedIn(h))
-		list, err := diff.MissingWith(leader.Content(), h.Content(), from, p.DiffOptions())
-		if err != nil {
-			return nil, err
+	from := max(leader.Log.LogStartOffset, p.DeletedOnBoth(leader, h), p.DeletedIn(h))
+	list, err := diff.MissingWith(leader.Content(), h.Content(), from, p.DiffOptions())
+	if err != nil {
+		return nil, err
+	}
+	removed, err := heldBelowStart(p, leader, h)
+	if err != nil {
+		return nil, err
+	}
+	list = append(belowSegments(p, leader, h, removed), list...)
+	for g := range lists.Pointers(list) {
+		if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
+			g.Reason = diff.Rotten
 		}
-		removed, err := heldBelowStart(p, leader, h)
-		if err != nil {
-			return nil, err
-		}
-		list = append(belowSegments(p, leader, h, removed), list...)
-		for g := range lists.Pointers(list) {
-			if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
-				g.Reason = diff.Rotten
-			}
-		}
-		list = withoutMissed(list, p.MissedRanges())
-		if h.State == replica.Prestart || h.IsEarlier {
-			list = withoutCleaned(p, leader, h, list)
-		}
-		return separateForks(leader, h, list)
+	}
+	list = withoutMissed(list, p.MissedRanges())
+	if h.State == replica.Prestart || h.IsEarlier {
+		list = withoutCleaned(p, leader, h, list)
+	}
+	return separateForks(leader, h, list)
 }
 
 // separateForks corrects the reason for records of another history at offsets where the leader's log is

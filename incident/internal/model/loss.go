@@ -15,7 +15,11 @@ import (
 type Loss struct {
 	From, To *int64 // offsets [From, To); nil if unknown
 	Records  *int64
-	Epochs   []int32
+	// Epochs identify the history that the records belong to. Without a copy, they may be only its last epoch. Show WrittenIn.
+	Epochs []int32
+	// PossibleEpochs and AreEpochsShown are the answer of WrittenIn for a loss without a copy.
+	PossibleEpochs []int32 `cbor:",omitempty"`
+	AreEpochsShown bool    `cbor:",omitempty"`
 	// Basis is "copy" if some copy still holds the records, and "trace" if only indirect evidence shows that they
 	// existed.
 	Basis        string
@@ -73,6 +77,15 @@ type Loss struct {
 	// Parts splits the loss by which replicas hold which records. It is set only for a divergence in a compacted
 	// partition. HeldBy and Copies then list every replica that holds any part. See Pieces.
 	Parts []Loss
+}
+
+// WrittenIn returns the leader epochs in which the records can have been written. They are certain only if batches or a
+// credible checkpoint show them.
+func (l *Loss) WrittenIn() (epochs []int32, areCertain bool) {
+	if len(l.PossibleEpochs) > 0 {
+		return l.PossibleEpochs, l.AreEpochsShown
+	}
+	return l.Epochs, l.Basis == "copy" && len(l.Epochs) > 0
 }
 
 // Counts reports whether the loss counts towards the verdict and the exit code. It does if the records may

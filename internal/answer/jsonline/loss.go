@@ -29,6 +29,7 @@ type Loss struct {
 	To               *int64           `json:"to"`
 	Records          *int64           `json:"records"`
 	Epochs           []int32          `json:"epochs"`
+	EpochsCertain    bool             `json:"epochsCertain"`
 	Basis            string           `json:"basis"`
 	ToExact          bool             `json:"toExact"`
 	Committed        commitment.Grade `json:"committed"`
@@ -89,7 +90,8 @@ type groupLossLine struct {
 
 // LossOf returns the line of a loss. leader is the broker that lacks the records, or nil.
 func LossOf(p *incident.Partition, x *incident.Loss, leader BrokerID) Loss {
-	l := Loss{Subject: AboutPartition("loss", p), From: x.From, To: x.To, Records: x.Records, Epochs: OrEmpty(x.Epochs), Basis: x.Basis,
+	epochs, areCertain := x.WrittenIn()
+	l := Loss{Subject: AboutPartition("loss", p), From: x.From, To: x.To, Records: x.Records, Epochs: OrEmpty(epochs), EpochsCertain: areCertain, Basis: x.Basis,
 		ToExact: x.ToExact && !x.MayEndLater(), About: x.Estimated, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: BrokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause}
 	for _, e := range x.Evidence {
 		proof := proofLine{e.Kind, e.Says, e.Claim, e.Source, x.From, x.To}

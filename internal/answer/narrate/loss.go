@@ -116,7 +116,7 @@ func repairableProse(losses []incident.Loss) string {
 
 // LossCells returns one loss as the cells of a table row.
 func LossCells(topic string, l *incident.Loss) []string {
-	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), words.Epochs(l.Epochs), "committed: " + string(l.Committed), HeldBy([]incident.Loss{*l})}
+	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), WrittenIn(*l), "committed: " + string(l.Committed), HeldBy([]incident.Loss{*l})}
 }
 
 // HeldBy names the brokers that still have the lost records. If there are several losses, it ignores those that were

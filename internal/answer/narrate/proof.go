@@ -41,7 +41,7 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 		out.At(GradeLevel(e.Says).When(i == 0), onFirst(i, "committed"), proofLabel(l, e, i == 0)+cited(e))
 	}
 	if len(l.Evidence) == 0 {
-		out.Add("committed", "unknown: "+unproved(l.Epochs))
+		out.Add("committed", "unknown: "+unproved(epochsOf([]incident.Loss{*l})))
 	}
 	out.Add("acknowledged", acknowledgement(l))
 	out.Add("cause", causeOf(l))
@@ -57,14 +57,51 @@ func written(losses ...incident.Loss) (out Lines) {
 		period.ToMs = max(period.ToMs, l.LastMs)
 	}
 	if epochs := epochsOf(losses); len(epochs) > 0 || period.FromMs >= 0 {
-		out.Add("written in", words.Epochs(epochs)+words.Prefixed(", ", Span(period)))
+		out.Add("written in", WrittenIn(losses...)+words.Prefixed(", ", Span(period)))
 	}
 	return out
 }
 
+// WrittenIn names the leader epochs of some losses, and says so if no batch or checkpoint shows them.
+func WrittenIn(losses ...incident.Loss) string {
+	var certain []int32
+	for l := range lists.Pointers(losses) {
+		if epochs, areCertain := l.WrittenIn(); areCertain {
+			certain = append(certain, epochs...)
+		}
+	}
+	certain = lists.Distinct(certain)
+	possible := lists.Without(epochsOf(losses), func(e int32) bool { return slices.Contains(certain, e) })
+	switch {
+	case len(possible) == 0:
+		return words.Epochs(certain)
+	case len(certain) > 0:
+		return words.Epochs(certain) + ", and perhaps " + someEpoch(possible)
+	case len(possible) == 1:
+		return "probably " + someEpoch(possible)
+	}
+	return someEpoch(possible)
+}
+
+// someEpoch names ascending epochs as alternatives.
+func someEpoch(epochs []int32) string {
+	const shown = 4
+	last := fmt.Sprint(lists.Last(epochs))
+	switch n := len(epochs); {
+	case n == 1:
+		return "epoch " + last
+	case n > shown:
+		return fmt.Sprintf("some of the epochs %d to %s", epochs[0], last)
+	default:
+		return "epoch " + words.Join(epochs[:n-1], ", ") + " or " + last
+	}
+}
+
+// epochsOf returns all epochs in which some losses can have been written.
 func epochsOf(losses []incident.Loss) (epochs []int32) {
-	for i := range losses {
-		epochs = append(epochs, losses[i].Epochs...)
+	for l := range lists.Pointers(losses) {
+		possible, _ := l.WrittenIn()
+		epochs = append(epochs, possible...)
 	}
 	return lists.Distinct(epochs)
 }

@@ -134,7 +134,10 @@ func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
 				Unless(func(i int) bool { return list[i].loss.Records == nil }, "?"),
 			ui.TextColumn("committed", 0, func(i int) string { return string(list[i].loss.Committed) }),
 			ui.TextColumn("held by", 20, func(i int) string { return cmp.Or(state.BrokerNames(list[i].loss.HeldBy), "no input") }),
-			ui.TextColumn("epochs", 16, func(i int) string { return words.Join(list[i].loss.Epochs, " ") }),
+			ui.TextColumn("epochs", 16, func(i int) string {
+				epochs, areCertain := list[i].loss.WrittenIn()
+				return words.Join(epochs, " ") + words.When(len(epochs) > 0 && !areCertain, "?")
+			}),
 			ui.TextColumn("cause", 24, func(i int) string { return list[i].loss.Cause }),
 			ui.TextColumn("acknowledged", 0, func(i int) string { return string(list[i].loss.Acknowledged) }),
 			ui.TextColumn("if leads", 0, func(i int) string { return list[i].leads.Name }).Unless(func(i int) bool { return list[i].leads == nil }, ""),
