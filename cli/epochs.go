@@ -39,7 +39,7 @@ Replicas have diverged if one would truncate its log to follow the other.
 A PATH may also be a leader-epoch-checkpoint without its log, under any name.` + pathHelp + exitHelp(
 			"0  every epoch checkpoint matches its log, and the replicas agree or only lag",
 			"1  a leader-epoch-checkpoint does not match its log, the replicas have diverged,",
-			"   or a batch has an epoch that nothing confirms",
+			"   or a batch is damaged or has an epoch that nothing confirms",
 			"2  something could not be read, or assumed copies have no batch in common (3: both)"),
 		Example: `  kafsck epochs copies/
   kafsck epochs --all --partition orders-3 broker-1/ broker-2/`,
@@ -66,7 +66,8 @@ func runEpochs(ctx context.Context, a *console.App, r *request.Request, o *epoch
 
 // epochsCase runs the verb on discovered inputs.
 func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *epochsOptions) error {
-	s, err := openCase(ctx, a, r, c, &r.Input, incident.Options{Leaders: r.Leaders.IDs})
+	// Epochs agree again once lost records are truncated, so the text has to name such a loss.
+	s, err := openCase(ctx, a, r, c, &r.Input, incident.Options{Leaders: r.Leaders.IDs, Compare: !a.JSON && !a.Quiet})
 	if err != nil {
 		return err
 	}

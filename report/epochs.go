@@ -45,6 +45,7 @@ type epochsLine struct {
 	Agree          bool                  `json:"agree"`
 	Differences    []epochDifferenceLine `json:"differences"`
 	Suspects       []suspectLine         `json:"suspects"`
+	Damaged        [][2]int64            `json:"damaged"`
 }
 
 type suspectLine struct {
@@ -83,7 +84,10 @@ func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 	for _, c := range e.Copies {
 		l := epochsLine{Copy: jsonline.AboutCopy("epochs", p, c.Copy), State: string(c.Copy.State),
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset, Ranges: []epochRangeLine{},
-			Rebuilt: jsonline.Epochs(c.Rebuilt), Agree: c.Agree, Differences: []epochDifferenceLine{}, Suspects: []suspectLine{}}
+			Rebuilt: jsonline.Epochs(c.Rebuilt), Agree: c.Agree, Differences: []epochDifferenceLine{}, Suspects: []suspectLine{}, Damaged: [][2]int64{}}
+		for _, d := range c.Damaged {
+			l.Damaged = append(l.Damaged, [2]int64{d.From, d.To})
+		}
 		l.Truncated = max(len(c.Ranges), len(c.Written), len(c.Loaded), len(c.Rebuilt)) > jsonline.MaxEpochs
 		for _, r := range c.Ranges[:min(len(c.Ranges), jsonline.MaxEpochs)] {
 			l.Ranges = append(l.Ranges, epochRangeLine(r))

@@ -11,6 +11,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -47,6 +48,8 @@ type CopyEpochs struct {
 	// Suspects are the first 256 batches with an unconfirmed leader epoch; SuspectCount counts all.
 	Suspects     []SuspectEpoch
 	SuspectCount int
+	// Damaged are the offsets of damaged batches. Ranges includes them only where their epoch is known.
+	Damaged []replica.Span
 }
 
 // SuspectEpoch is a batch at offsets [From, To) whose leader epoch matches neither the neighbouring batches nor any
@@ -185,6 +188,7 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 		out.Differences[0].Reason = fmt.Sprintf("%s: %s", m, does)
 	}
 	out.Ranges = rangesOf(l, p.Changes)
+	out.Damaged = l.DamagedOffsets()
 	if c.IsBareCheckpoint() && out.Malformed == nil {
 		out.Loaded = epoch.Load(l.Checkpoint)
 		out.Ranges = []EpochRange{}
@@ -203,15 +207,15 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 
 // rangesOf combines the epochs in the batches with those in leader-epoch-checkpoint. An epoch that is only in the
 // file lasts until the next entry, as in Kafka, and is empty if it starts at or after the log end. The last epoch
-// in the batches lasts until the log end.
+// in the batches lasts until the log end, unless damaged batches of an unknown epoch follow.
 func rangesOf(l *replica.Log, changes []kraft.Change) []EpochRange {
 	out := []EpochRange{}
 	inFile, inBatches := map[int32]bool{}, map[int32]bool{}
 	for _, e := range l.Checkpoint {
 		inFile[e.Epoch] = true
 	}
-	for i, r := range l.Lineage {
-		if i == len(l.Lineage)-1 {
+	for i, r := range l.LineageWithDamage() {
+		if i == len(l.Lineage)-1 && !spans.Overlaps(l.DamagedOffsets(), r.To, l.LogEndOffset) {
 			r.To = max(r.To, l.LogEndOffset)
 		}
 		if r.Epoch >= 0 {

@@ -50,9 +50,9 @@ func PairingStatus(p *incident.Partition) Status {
 	return StatusOf(false, !eachHasPartner(p.Directories(), (*incident.Copy).IsRelatedTo))
 }
 
-// EpochsStatus is Problem for a wrong epoch file, a batch with an unconfirmed epoch, or diverged replicas.
+// EpochsStatus is Problem for a wrong epoch file, a batch that is damaged or has an unconfirmed epoch, or diverged replicas.
 func EpochsStatus(e *incident.Epochs) Status {
-	return StatusOf(slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return !c.Agree || c.SuspectCount > 0 }) ||
+	return StatusOf(slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return !c.Agree || c.SuspectCount+len(c.Damaged) > 0 }) ||
 		slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool { return p.Parted }), false)
 }
 

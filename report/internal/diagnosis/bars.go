@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/base/visible"
+	"kafsck/replica"
 )
 
 // barStyle is the set of characters that bars are drawn with.
@@ -16,11 +18,12 @@ type barStyle struct {
 	begin, fill, end rune
 	crowd            rune // several epochs begin within one column
 	gap              rune // offsets without a batch
+	damage           rune
 }
 
 var (
-	unicodeBars = barStyle{begin: '├', fill: '─', end: '┤', crowd: '╫', gap: '·'}
-	asciiBars   = barStyle{begin: '|', fill: '-', end: '|', crowd: '#', gap: '.'}
+	unicodeBars = barStyle{begin: '├', fill: '─', end: '┤', crowd: '╫', gap: '·', damage: '!'}
+	asciiBars   = barStyle{begin: '|', fill: '-', end: '|', crowd: '#', gap: '.', damage: '!'}
 )
 
 // bar is one line of the drawing. It shows the leader epochs of the offsets [from, to) of a log.
@@ -28,6 +31,7 @@ type bar struct {
 	label    string
 	from, to int64
 	ranges   epoch.Lineage
+	damaged  []replica.Span
 	// These are set if the log has offsets outside [from, to).
 	beginsEarlier, endsLater bool
 	// isOpen is set if the end of the log is not known.
@@ -99,6 +103,9 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 				copy(cells[c0+1:], []rune(name))
 			}
 		}
+		for _, d := range spans.Clip(b.damaged, b.from, b.to) {
+			style.markDamage(cells, column(d.From), column(d.To))
+		}
 		if b.beginsEarlier {
 			cells[column(b.from)] = '<'
 		}
@@ -113,6 +120,21 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 		lines = append(lines, fmt.Sprintf("%s%s  %s", indent, visible.Pad(b.label, labels, false), strings.TrimRight(string(cells), " ")))
 	}
 	return append([]string{indent + strings.Repeat(" ", labels) + "  " + axis(ticks, low, end, room, column)}, lines...), crowded, gaps
+}
+
+// markDamage marks the columns [from, to) of a bar, but keeps the marks and numbers of epochs. If those take all of the
+// columns, it marks the next free one, or else the first.
+func (s barStyle) markDamage(cells []rune, from, to int) {
+	isMarked := false
+	for c := from; c < len(cells) && (c < to || !isMarked); c++ {
+		if cells[c] == s.fill || cells[c] == s.gap || cells[c] == s.damage {
+			cells[c] = s.damage
+			isMarked = true
+		}
+	}
+	if !isMarked {
+		cells[from] = s.damage
+	}
 }
 
 // axis returns the line of offsets above the bars: the start of each epoch where there is room, and the greatest

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -66,7 +67,7 @@ func partitionChart(x *incident.Partition, width int, ascii bool) []string {
 		if c == x.Ruling.LeaderCopy && !x.Ruling.Guess {
 			label += ", leader"
 		}
-		bars = append(bars, bar{label: label, from: c.Log.LogStartOffset, to: c.Log.LogEndOffset, ranges: c.Log.Lineage})
+		bars = append(bars, bar{label: label, from: c.Log.LogStartOffset, to: c.Log.LogEndOffset, ranges: c.Log.LineageWithDamage(), damaged: c.Log.DamagedOffsets()})
 	}
 	legend := []string{"offsets above, leader epochs in the bars"}
 	if zoom(bars, offsetsInQuestion(x)) {
@@ -144,6 +145,9 @@ func chartLines(bars []bar, width int, ascii bool, indent string, legend ...stri
 	lines, crowded, gaps := drawBars(bars, width, style, indent)
 	if crowded {
 		legend = append(legend, string(style.crowd)+" several epochs begin here")
+	}
+	if slices.ContainsFunc(bars, func(b bar) bool { return spans.Overlaps(b.damaged, b.from, b.to) }) {
+		legend = append(legend, string(style.damage)+" damaged batches")
 	}
 	if gaps {
 		legend = append(legend, string(style.gap)+" offsets without a batch")

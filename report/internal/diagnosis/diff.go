@@ -372,13 +372,17 @@ func (t *Diff) remarks() []string {
 // that must not read as if nothing was lost.
 func (t *Diff) lossPointer() []string {
 	isShown := len(t.items) == 1 && len(t.lost) > 0 && t.verdict.Gone.Partitions <= 1
-	switch {
-	case isShown:
+	if isShown {
 		return nil
-	case t.verdict.Class() == verdict.MaybeLost:
-		return page.Wrap("", "Records may have been lost in "+words.Partitions(t.verdict.Gone.Partitions)+". kafsck loss shows the evidence.")
 	}
-	return page.LossPointer(&t.verdict)
+	return lossPointer(&t.verdict)
+}
+
+func lossPointer(c *verdict.Case) []string {
+	if c.Class() == verdict.MaybeLost {
+		return page.Wrap("", "Records may have been lost in "+words.Partitions(c.Gone.Partitions)+". kafsck loss shows the evidence.")
+	}
+	return page.LossPointer(c)
 }
 
 // section puts the items of a class under one headline.

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/replica"
 	"kafsck/report/internal/page"
 )
 
@@ -33,6 +34,8 @@ type Epochs struct {
 	parted     int      // partitions whose replicas diverged
 	unproved   int      // those of parted in which that is not proved
 	suspect    int      // batches with a suspect epoch
+	damaged    []string // each copy with damaged batches, and their offsets
+	losses     verdict.Case
 	repair     bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
 	legacy     int      // partitions with messages that carry no epochs
 	withEpochs int      // partitions in which some batch has a leader epoch
@@ -49,7 +52,12 @@ type Epochs struct {
 // Add adds one partition. Only the text to print is kept.
 func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	defects, suspect := 0, 0
+	damagedBefore := len(t.damaged)
+	t.losses.Add(x)
 	for _, c := range e.Copies {
+		if len(c.Damaged) > 0 {
+			t.damaged = append(t.damaged, damagedOffsets(&c)+" of "+x.Name+words.When(c.Copy.Broker.Known, " on "+c.Copy.Broker.Label()))
+		}
 		if !c.Agree {
 			defects++
 		}
@@ -93,7 +101,8 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 		t.withEpochs++
 	}
 	var problems []string
-	for problem, is := range map[string]bool{"wrong epoch file": defects > 0, "replicas diverged": parted, "suspect batches": suspect > 0, "not read": unread} {
+	for problem, is := range map[string]bool{"wrong epoch file": defects > 0, "replicas diverged": parted, "suspect batches": suspect > 0, "not read": unread,
+		"damaged batches": len(t.damaged) > damagedBefore} {
 		if is {
 			problems = append(problems, problem)
 		}
@@ -125,6 +134,20 @@ func hasBatchEpochs(c incident.CopyEpochs) bool {
 	return len(l.Lineage.In(l.LogStartOffset, l.LogEndOffset)) > 0
 }
 
+func damagedOffsets(c *incident.CopyEpochs) string {
+	var ranges []string
+	for _, d := range c.Damaged {
+		ranges = append(ranges, words.Span(d.From, d.To))
+	}
+	isOne := len(ranges) == 1 && c.Damaged[0].To-c.Damaged[0].From == 1
+	return words.If(isOne, "offset ", "offsets ") + words.Some(ranges, 3)
+}
+
+func hasDamageOfUnknownEpoch(c *incident.CopyEpochs) bool {
+	l := c.Copy.Log
+	return !l.HasLegacy && slices.ContainsFunc(c.Damaged, func(d replica.Span) bool { return l.ShownEpochs(d.From, d.To) == nil })
+}
+
 // summary describes a partition in a few words.
 func summary(e *incident.Epochs) string {
 	known := map[int32]bool{}
@@ -145,8 +168,11 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 	}
 	names := copyNames(e, "broker")
 	lines.Add(t.bars(e, names)...)
-	lines.Add(t.epochTable(e, copyNames(e, "BROKER"))...)
+	lines.Add(t.epochTable(x, e, copyNames(e, "BROKER"))...)
 	for i := range e.Copies {
+		if c := &e.Copies[i]; len(c.Damaged) > 0 {
+			lines.WideRow(2, "damaged", names[i]+": "+damagedOffsets(c)+words.When(hasDamageOfUnknownEpoch(c), ". No checkpoint shows the epoch of all of them"))
+		}
 		lines.Add(suspectRows(&e.Copies[i], names[i])...)
 		lines.Add(defectRows(&e.Copies[i], names[i])...)
 	}
@@ -177,7 +203,10 @@ func (t *Epochs) bars(e *incident.Epochs, names []string) []string {
 	end := openEnd(e)
 	for i, c := range e.Copies {
 		l := c.Copy.Log
-		b := bar{label: names[i], from: l.LogStartOffset, to: l.LogEndOffset, ranges: c.Lineage(end)}
+		b := bar{label: names[i], from: l.LogStartOffset, to: l.LogEndOffset, ranges: l.LineageWithDamage(), damaged: c.Damaged}
+		if isBare(c) {
+			b.ranges = c.Lineage(end)
+		}
 		if isBare(c) && len(b.ranges) > 0 {
 			b.from = max(b.ranges[0].From, 0)
 			b.to = end
@@ -207,7 +236,7 @@ const (
 )
 
 // epochTable has one row for each epoch: its offsets in each copy, its leader, and when it began.
-func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
+func (t *Epochs) epochTable(p *incident.Partition, e *incident.Epochs, names []string) []string {
 	order := t.shownEpochs(e)
 	if len(order.epochs) == 0 {
 		return nil
@@ -262,7 +291,7 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 		line := append([]string{fmt.Sprint(k)}, cells[k]...)
 		switch ms, known := began[k]; {
 		case len(elected) > 0:
-			line = append(line, electionCells(elected, k, e.Unwritten)...)
+			line = append(line, electionCells(p, elected, k, e.Unwritten)...)
 		case known:
 			line = append(line, words.Time(ms))
 		case len(began) > 0:
@@ -332,7 +361,7 @@ func startsOf(c *incident.CopyEpochs, rows map[int32][]string) map[int32]int64 {
 	return starts
 }
 
-func electionCells(elected map[int32]incident.Election, k int32, unwritten []int32) []string {
+func electionCells(p *incident.Partition, elected map[int32]incident.Election, k int32, unwritten []int32) []string {
 	x, known := elected[k]
 	if !known {
 		return []string{"?", "", "not in the metadata"}
@@ -345,7 +374,11 @@ func electionCells(elected map[int32]incident.Election, k int32, unwritten []int
 		remark = "unclean"
 	}
 	if slices.Contains(unwritten, k) {
-		remark += words.If(remark == "", "", ", ") + "no batches"
+		mayHaveHadRecords := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool {
+			epochs, _ := l.WrittenIn()
+			return slices.Contains(epochs, k)
+		})
+		remark += words.If(remark == "", "", ", ") + words.If(mayHaveHadRecords, "no batches left", "no batches")
 	}
 	return []string{words.NumberOr(x.Leader, "nobody"), words.TimeOr(x.TimeMs, ""), remark}
 }
@@ -375,8 +408,12 @@ func (t *Epochs) Print(w io.Writer) error {
 	if t.suspect > 0 {
 		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", words.Count(t.suspect, "batch carries", "batches carry"))
 	}
+	if len(t.damaged) > 0 {
+		say("DAMAGED ", "the batches at %s", visible.Escape(words.Join(words.First(t.damaged, 3), "; ")))
+	}
+	faults := t.defects + t.parted + t.suspect + len(t.damaged)
 	switch {
-	case t.defects+t.parted+t.suspect+t.Scope.Errors > 0:
+	case faults+t.Scope.Errors > 0:
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
 	case isOneReplica && page.Covered(t.Scope).NotCompared():
@@ -385,6 +422,11 @@ func (t *Epochs) Print(w io.Writer) error {
 		out.Add(page.AllClear(page.Covered(t.Scope).Claim(t.replica))...)
 	default:
 		out.Add(page.AllClear(t.allClear())...)
+	}
+	var lost []string
+	if faults == 0 {
+		lost = lossPointer(&t.losses)
+		out.Add(lost...)
 	}
 	if len(t.truncated) > 0 {
 		say("CAUTION ", "kafsck prestart has kept records of %s that were truncated since. kafsck loss judges and draws them.", words.Some(t.truncated, 3))
@@ -421,7 +463,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	}
 	out.Add(page.CheckedLine(t.Scope))
 	var referral []string
-	if t.defects+t.parted+t.suspect > 0 || t.repair {
+	if faults > 0 || t.repair || len(lost) > 0 {
 		referral = runbook.Referral(page.Commands(t.Paths), words.If(t.parted > 0, runbook.DivergenceWarning, ""))
 	}
 	if t.Scope.Segments == 0 && t.Scope.OnlyCopies { // the verdict needs the logs

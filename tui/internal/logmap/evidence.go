@@ -43,8 +43,14 @@ func (e *Evidence) events() []Event {
 func (e *Evidence) epochs() (events []Event) {
 	switch dir := cmp.Or(e.Around, e.Dir); {
 	case e.Analysed != nil:
-		for _, r := range e.Analysed.Lineage {
-			events = append(events, epochEvent(r.Epoch, r.From))
+		damaged := e.Analysed.DamagedOffsets()
+		for _, r := range e.Analysed.LineageWithDamage() {
+			event := epochEvent(r.Epoch, r.From)
+			d, followsDamage := lists.Find(damaged, func(d replica.Span) bool { return d.To == r.From })
+			if followsDamage && e.Analysed.ShownEpochs(d.From, d.To) == nil {
+				event.Text += ", or in the damaged " + words.Offsets(d.From, d.To)
+			}
+			events = append(events, event)
 		}
 	case dir.Epochs != nil && !e.State.IsSetAside():
 		for _, entry := range epoch.Load(dir.Epochs.Entries) {

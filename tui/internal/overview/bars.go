@@ -106,6 +106,7 @@ const (
 	fillDiffer = '═'
 	fillLost   = '×'
 	fillGap    = '┄'
+	fillDamage = '!'
 	barBegin   = '├'
 	barEpoch   = '┼'
 	barEnd     = '┤'

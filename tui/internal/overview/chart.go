@@ -134,7 +134,7 @@ func (s *partitionScreen) info(w int, st *ui.Theme) []string {
 	}
 	where := "offset " + ui.Itoa(s.cursor) + " on " + c.Broker.Label()
 	var facts []string
-	switch e := c.Log.Lineage.At(s.cursor); {
+	switch e := l.ranges.At(s.cursor); {
 	case s.cursor >= c.Log.LogEndOffset:
 		facts = append(facts, "after its last record")
 	case e >= 0:

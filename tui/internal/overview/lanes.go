@@ -31,7 +31,11 @@ func lanesOf(p *incident.Partition) []lane {
 			continue
 		}
 		g := c.Log
-		l.from, l.to, l.ranges = g.LogStartOffset, g.LogEndOffset, g.Lineage
+		l.from, l.to, l.ranges = g.LogStartOffset, g.LogEndOffset, g.LineageWithDamage()
+		for _, d := range g.DamagedOffsets() {
+			l.spans = append(l.spans, laneSpan{d.From, d.To, fillDamage, narrate.LevelDamage})
+			l.marks = append(l.marks, barMark{d.From, fillDamage, narrate.LevelDamage, "damaged batches at " + words.Offsets(d.From, d.To)})
+		}
 		if l.from >= l.to {
 			l.empty = fmt.Sprintf("no records; the log end offset is %d", l.to)
 		}

@@ -1,0 +1,45 @@
+package replica
+
+import (
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+)
+
+// DamagedOffsets returns the offsets above the log start whose bytes are there, but fail their CRC or are no batch. It has
+// only the damage that Anomalies has kept.
+func (l *Log) DamagedOffsets() (list []Span) {
+	for _, a := range l.Anomalies.Kept {
+		isUnreadable := a.Kind == BadChecksum || a.Kind == JunkBytes || a.Kind == ZeroHole
+		if isUnreadable && a.From >= 0 && max(a.From, l.LogStartOffset) < a.To {
+			list = append(list, Span{From: max(a.From, l.LogStartOffset), To: a.To})
+		}
+	}
+	return spans.Merge(list)
+}
+
+// LineageWithDamage is Lineage, in which each epoch also has the damaged offsets before and after its intact batches, as far
+// as ShownEpochs assigns them to it. A damaged batch is not absent, so no epoch begins later on its account.
+func (l *Log) LineageWithDamage() epoch.Lineage {
+	lineage := slices.Clone(l.Lineage)
+	entries := epoch.Load(l.Credible())
+	for _, d := range l.DamagedOffsets() {
+		shown := l.ShownEpochs(d.From, d.To)
+		for r := range lists.Pointers(lineage) {
+			if !slices.Contains(shown, r.Epoch) {
+				continue
+			}
+			own := d
+			if len(shown) > 1 {
+				start, _ := lists.Find(entries, func(e epoch.Entry) bool { return e.Epoch == r.Epoch })
+				_, end := entries.EndOffsetFor(r.Epoch, d.To)
+				own = Span{From: max(d.From, start.StartOffset), To: min(d.To, end)}
+			}
+			r.From = min(r.From, own.From)
+			r.To = max(r.To, own.To)
+		}
+	}
+	return lineage
+}
