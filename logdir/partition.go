@@ -82,6 +82,8 @@ type Partition struct {
 	OnlyEvidence bool
 	// NamedFiles is set if the log has only files that are themselves PATHs. Their folder may have more of it.
 	NamedFiles bool
+	// NamedIn is a PATH for the log directory that has those files, or "" if they lie in none.
+	NamedIn string
 }
 
 // Name is TOPIC-PART, or only the name of the log if that does not show a partition.

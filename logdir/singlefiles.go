@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -271,6 +272,9 @@ func (d *discovery) addLog(files []namedFile, folderInfo fs.FileInfo, isOnly boo
 	p := &Partition{
 		Topic: dn.Topic, Partition: dn.Partition, State: dn.State, TopicCut: dn.TopicCut,
 		Dir: shown, HostPath: first.parent.in.host, Root: ".", NamedFiles: true,
+	}
+	if around := filepath.Join(filepath.Dir(first.in.label), ".."); err == nil && IsLogDir(os.DirFS(around)) {
+		p.NamedIn = around
 	}
 	for _, f := range files {
 		p.files = append(p.files, f.File)

@@ -15,6 +15,10 @@ import (
 // DeferToUnread turns what a short or damaged log lacks from a loss into damage, while an in-sync replica is neither read nor
 // dead. The metadata of a broker that is down still name it as the leader, so its log seems to be the partition's.
 func DeferToUnread(opt *model.Options, p *model.Partition) {
+	if isOnlyNamedFiles(p) {
+		deferOwnFaults(p, p.Copies[0], opt.Files)
+		return
+	}
 	if !model.HasUnreadPeer(p) || p.PendingCrash() != nil {
 		return
 	}
@@ -36,7 +40,17 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 	}
 	mayBeOnlyNode := p.Cluster.State == nil && !p.Cluster.UsesZooKeeper() // its loss must not pass for mere damage
 	hasFinding := opt.Files && own.AtStart != model.FindsIntact
-	isReported := hasFinding && len(p.Live()) == 1 && !mayBeOnlyNode
+	deferOwnFaults(p, own, hasFinding && len(p.Live()) == 1 && !mayBeOnlyNode)
+}
+
+// isOnlyNamedFiles reports whether the inputs have only some segments of one replica, given by their paths. Those have no
+// leader, and show nothing of what the other replicas have.
+func isOnlyNamedFiles(p *model.Partition) bool {
+	return len(p.Copies) == 1 && p.Copies[0].Readable() && p.Copies[0].Log.Partition.NamedFiles && p.Ruling.Guess
+}
+
+// deferOwnFaults removes the losses that are only faults of one log. Unless a finding reports those, they are undetermined.
+func deferOwnFaults(p *model.Partition, own *model.Copy, isReported bool) {
 	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
 		if isHeldElsewhere(p, &l) || !isOwnFault(p, own, &l) {
 			return false
