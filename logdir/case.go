@@ -202,6 +202,8 @@ type LogDir struct {
 	HostPath string
 	// Collected is set if the directory is described by a bundle.
 	Collected *bundle.Listing
+	// IsListed is set by a caller that has found the directory in its broker's log.dirs.
+	IsListed bool
 	// BesideBundles marks a real directory in a Case that also has bundles.
 	BesideBundles bool
 	// Self has the mode and owner of the directory itself, and Space describes its file system. Either is nil if unknown.

@@ -38,6 +38,9 @@ func (r *Request) Repeated() statement.List { return r.repeated }
 // TypedPaths returns the PATHs for a further command.
 func (r *Request) TypedPaths() (paths []string) {
 	given := r.Paths
+	if r.properties.haveCommonLog && slices.Equal(given, r.properties.dirs) {
+		given = []string{r.properties.file}
+	}
 	if r.Folder != nil {
 		given = []string{r.Folder.Path}
 	}

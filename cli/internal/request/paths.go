@@ -34,8 +34,12 @@ func (r *Request) fileRule() (rule place.Rule, applies bool) {
 
 // resolveFiles replaces the files among the PATHs that stand for directories.
 func (r *Request) resolveFiles(a *console.App) (err error) {
+	given := r.Paths
 	if r.Paths, err = input.FromProperties(a, r.Paths); err != nil {
 		return err
+	}
+	if !slices.Equal(given, r.Paths) {
+		r.properties = listedDirs{file: given[0], dirs: r.Paths}
 	}
 	rule, applies := r.fileRule()
 	if !applies || len(r.Paths) == 0 {
@@ -57,6 +61,14 @@ func (r *Request) resolveFiles(a *console.App) (err error) {
 // Discover lists the PATHs, and some further ones. A partition directory selects that partition in its log directory, and
 // the rest of that is evidence.
 func (r *Request) Discover(a *console.App, more ...string) (*logdir.Case, error) {
+	c, err := r.discover(a, more...)
+	if err == nil {
+		r.properties.mark(c)
+	}
+	return c, err
+}
+
+func (r *Request) discover(a *console.App, more ...string) (*logdir.Case, error) {
 	paths := slices.Concat(r.Paths, more)
 	finder := place.Finder{Opener: a.Opener}
 	s := finder.Select(paths)

@@ -30,6 +30,7 @@ type Request struct {
 	Paths []string
 	// SegmentsOf are the real paths of the partition directories that have replaced their files among the Paths.
 	SegmentsOf []string
+	properties listedDirs
 	// Folder is the folder of the incident, or nil. Open sets it.
 	Folder *folder.Run
 

@@ -38,7 +38,7 @@ func (e *evidence) compare(a, b *logdir.LogDir, all []*logdir.LogDir) decision {
 		return e.compareCopies(a, b)
 	}
 	// They seem to be two disks, and stay that in doubt.
-	if a.Partial || b.Partial {
+	if a.Partial || b.Partial || (a.IsListed && b.IsListed) {
 		return decision{}
 	}
 	var x decision
@@ -48,7 +48,7 @@ func (e *evidence) compare(a, b *logdir.LogDir, all []*logdir.LogDir) decision {
 			return x
 		}
 		wereFormattedTogether := formatting(a) == formatting(b) && !e.wasRegisteredBy(x.earlier, x.earlier)
-		if wereFormattedTogether || e.wasAddedLater(x.earlier) {
+		if wereFormattedTogether || e.wasAddedLater(x.earlier) || e.wasPutBack(x.earlier, all) {
 			return decision{}
 		}
 	} else {

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/serverprops"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -18,6 +19,7 @@ func Decide(inc *model.Inputs) {
 	c := inc.Case
 	var byNode lists.Groups[string, *logdir.LogDir]
 	for _, d := range c.LogDirs() {
+		d.IsListed = d.IsListed || isInProperties(inc.Options, d)
 		if b := d.Broker; b.IDKnown && !b.IsEarlier {
 			byNode.Add(b.ClusterID+"/"+b.String(), d)
 		}
@@ -28,6 +30,18 @@ func Decide(inc *model.Inputs) {
 			e.decide(inc, lists.Without(dirs, func(d *logdir.LogDir) bool { return d.Bare }))
 		}
 	}
+}
+
+// isInProperties reports whether --server-properties lists a directory at the place where it is.
+func isInProperties(opt *model.Options, d *logdir.LogDir) bool {
+	noVariables := func(string) (string, bool) { return "", false }
+	for _, file := range opt.PropertyFiles {
+		dirs, _ := serverprops.Settings(file.Values).DirsOnNode(noVariables) // An error means that they are on another machine.
+		if d.HostPath != "" && slices.Contains(dirs, d.HostPath) {
+			return true
+		}
+	}
+	return false
 }
 
 func (e *evidence) decide(inc *model.Inputs, dirs []*logdir.LogDir) {

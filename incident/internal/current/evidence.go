@@ -59,6 +59,37 @@ func (e *evidence) wasAddedLater(d *logdir.LogDir) bool {
 	return isUnused || !d.HasMeta() || formatting(d).earliestMs() > asOfMs
 }
 
+// wasPutBack reports whether a directory is a disk that the broker has run without. It was once registered together with
+// a directory that is still in use, and the logs that Kafka has created in its absence are empty.
+func (e *evidence) wasPutBack(d *logdir.LogDir, all []*logdir.LogDir) bool {
+	if d.Metadata != nil || !d.HasMeta() {
+		return false
+	}
+	wasBeside := false
+	for _, other := range lists.Filter(all, e.isRegistered) {
+		hasRecords := func(pair [2]*logdir.Partition) bool { return pair[1].Listed().LogBytes() > 0 }
+		if slices.ContainsFunc(commonLogs(d, other), hasRecords) {
+			return false
+		}
+		wasBeside = wasBeside || e.wereRegisteredTogether(d, other, all)
+	}
+	return wasBeside
+}
+
+func (e *evidence) wereRegisteredTogether(a, b *logdir.LogDir, all []*logdir.LogDir) bool {
+	hasBoth := func(x kraft.BrokerEvent) bool {
+		ids := words.Each(x.LogDirs)
+		return slices.Contains(ids, a.Meta.DirectoryID) && slices.Contains(ids, b.Meta.DirectoryID)
+	}
+	for _, d := range all {
+		log := e.metadataOf(d)
+		if log != nil && log.Brokers[a.Broker.ID] != nil && slices.ContainsFunc(log.Brokers[a.Broker.ID].Events, hasBoth) {
+			return true
+		}
+	}
+	return false
+}
+
 // wentWith reports whether a directory is a further disk of an earlier copy.
 func (e *evidence) wentWith(d, old *logdir.LogDir) bool {
 	return e.wasRegisteredBy(d, old) && !e.isRegistered(d) && !e.isRegistered(old)
