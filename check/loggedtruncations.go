@@ -16,6 +16,16 @@ import (
 type LoggedIncidents struct {
 	Elections   []*LoggedElection   // oldest first
 	Truncations []*LoggedTruncation // by topic and partition
+	Cuts        []LoggedCut         // oldest first
+}
+
+// LoggedCut is a log that the recovery after an unclean stop has truncated at its first damaged batch.
+type LoggedCut struct {
+	Partition string
+	Broker    int32 // -1 unknown
+	Offset    int64
+	TimeMs    int64 // -1 unknown
+	Source    string
 }
 
 // LoggedElection is the unclean election of one broker in any number of partitions.
@@ -94,6 +104,9 @@ func IncidentsIn(files []*serverlog.File, selects func(topic string, partition i
 	loadedEnds := map[replica]int64{}
 	for _, l := range lines {
 		own := replica{l.partition, l.Broker}
+		if l.Kind == serverlog.DamageTruncated {
+			found.Cuts = append(found.Cuts, LoggedCut{fmt.Sprint(l.partition.topic, "-", l.partition.number), l.Broker, l.Offset, l.TimeMs, l.source()})
+		}
 		if l.Kind == serverlog.LogLoaded {
 			loadedEnds[own] = 0
 			if l.From < 0 && l.HighWatermark < 0 { // the wording before 0.11
@@ -145,7 +158,7 @@ func linesAboutLoss(files []*serverlog.File, selects func(string, int32) bool) (
 			}
 		}
 	}
-	kinds := []serverlog.Kind{serverlog.UncleanElection, serverlog.LeaderRecovering, serverlog.Truncated, serverlog.TruncatedBelow, serverlog.LogLoaded}
+	kinds := []serverlog.Kind{serverlog.UncleanElection, serverlog.LeaderRecovering, serverlog.Truncated, serverlog.TruncatedBelow, serverlog.LogLoaded, serverlog.DamageTruncated}
 	for _, f := range files {
 		for e := range lists.Pointers(f.Events) {
 			if !slices.Contains(kinds, e.Kind) {

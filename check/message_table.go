@@ -35,6 +35,7 @@ const (
 		` in (log )?dir |data directory|kafka\.[\w.]*\bLogManager|kafka-logs|kafka/data`
 	badCheckpoint   = `(reading|Malformed line in|entries in|version of the) (offset )?checkpoint file`
 	inZooKeeperData = `version-2|FileTxn|FileSnap|ZKDatabase`
+	cutByRecovery   = `Found invalid messages in log segment|Corruption found in segment`
 	fromProducer    = `produce (response|request)|\bProducer\b|error when sending|processing append operation|appendAsLeader`
 )
 
@@ -173,7 +174,7 @@ var causeMessages = []Message{
 		"A topic has remote.storage.enable, and the broker has remote storage off.", "Set remote.log.storage.system.enable=true again, with the settings of its plugin.", "Do not delete the topics, as the message advises, unless you no longer need their records."},
 
 	{"CorruptRecordException: Found record size 0 smaller than minimum record overhead", saying(`Record (batch )?is corrupt \(|minimum record overhead|invalid messages during fetch|Invalid magic found|contents does not match its CRC`).
-		orIn(`CorruptRecordException|CORRUPT_MESSAGE|corrupt message`, `fetch|LogSegment|LogLoader|Cleaner|`+segmentFile).unless(fromProducer),
+		orIn(`CorruptRecordException|CORRUPT_MESSAGE|corrupt message`, `fetch|LogSegment|LogLoader|Cleaner|`+segmentFile).unless(fromProducer + `|` + cutByRecovery),
 		codes(finding.BatchCRCMismatch, finding.LogBytesUnreadable, finding.LogBytesZeroed, finding.ZeroTail, finding.LeaderBatchBadFollowersStuck, finding.InnerRecordInvalid),
 		"A segment has damaged or zeroed bytes, from a power cut, a full disk or a failing one. Consumers and followers stop there.", planWithReplicas, keepSegments},
 	{"CorruptIndexException: Corrupt index found", saying(`CorruptIndexException|Corrupt (time )?index found|aborted transaction version|append to a full (time )?index|Trying to roll a new log segment`).unless(`lucene|rebuilding index`), codes(finding.IndexPointsNowhere, finding.IndexFullOfZeros, finding.ZeroCapacityIndex, finding.TxnIndexMalformed),
@@ -252,6 +253,9 @@ var runningMessages = []Message{
 		"The consumer's position is not in the log. Usually retention has overtaken the group. A position above the log end means that records were lost.",
 		"kafsck groups --group NAME on the same inputs shows which it is, even if the consumer has reset itself since, and prints any reset that is needed.", "Do not delete the group or reset it to the latest offset: that skips records."},
 	lastLeaderAgain,
+	{"Corruption found in segment 0, truncating to offset 10", saying(cutByRecovery), codes(finding.ReplicaFarBehindOwnHW, finding.UncleanElectionEstimate),
+		"The recovery after an unclean stop has truncated the log at its first damaged batch, and has gone on. That needs no repair, but any records after that batch are gone from this replica.",
+		askAllNodes, keepReplicas},
 	{"Truncating to offset 100 below high watermark 200", saying(`below high watermark|LogTruncationException|truncation detected|Detected truncated partitions|RECOVERED -> RECOVERING|using an unclean election|Unclean leader election\. Partition|There.s potential data loss`),
 		codes(finding.AckedRecordsOnlyOn, finding.UncleanElectionEstimate, finding.ReplicaAheadOfLeader, finding.Divergence),
 		"A replica that lacked committed records became the leader, after an unclean election or a power cut.", askAllNodes + " Hurry: truncated segments are deleted after a minute.", keepReplicas},
@@ -263,6 +267,9 @@ var runningMessages = []Message{
 		"The consumer cannot read a batch. The \"Caused by\" after this line says whether the batch is damaged.", askAllNodes, "Do not seek past the record before the other replicas are checked."},
 	{"LEADER_NOT_AVAILABLE", saying(`LEADER_?NOT_?AVAILABLE|NOT_?ENOUGH_?REPLICAS|fewer in-sync replicas|insufficient to satisfy the min\.isr|NOT_?LEADER_?(OR_?FOLLOWER|FOR_?PARTITION)`), codes(finding.ReplicasMissing, finding.LeaderNotAmongInputs),
 		"The partition has no leader or too few in-sync replicas, because brokers are down or unreachable, or min.insync.replicas is too high. For a few seconds after an election or for a new topic, this is normal.", askAllNodes, "Do not force an unclean election or delete a replica before the verdict shows what that loses."},
+	{"2 partitions have leader brokers without a matching listener", saying(`have leader brokers without a matching listener`), codes(finding.ReplicasMissing, finding.LeaderNotAmongInputs),
+		"Often those partitions have no leader, because their only broker is down. If their leader runs, it lacks the listener that the client uses.",
+		askAllNodes, "Do not force an unclean election or delete a replica before the verdict shows what that loses."},
 	metadataEmptied,
 	topicUnknown,
 	{"OutOfOrderSequenceException", saying(`OUT_?OF_?ORDER_?SEQUENCE|UNKNOWN_?PRODUCER_?ID|INVALID_?PRODUCER_?EPOCH|CorruptSnapshot|Snapshot is corrupt`), codes(finding.UncleanElectionEstimate, finding.ProducerSnapshotContent, finding.ProducerSnapshotCorrupt, finding.ProducerEpochRegression),

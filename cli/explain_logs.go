@@ -79,6 +79,9 @@ func explainLogs(a *console.App, r *request.Request, command string, logs []*ser
 		}
 	}
 	answer := explain.ServerLogs{Incidents: check.IncidentsIn(logs, r.Selection()), Starts: starts, Full: r.Full, ByPartition: r.IsFiltered()}
+	for _, cut := range answer.Incidents.Cuts {
+		notes = append(notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: "a recovery has cut " + explain.DescribeCut(cut)})
+	}
 	next := runbook.AfterMessage(r.On("LOGDIR...").Command(""), starts...)
 	if a.Quiet {
 		return nil

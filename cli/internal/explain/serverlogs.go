@@ -35,6 +35,7 @@ func (x *ServerLogs) Text() (b narrate.Blocks) {
 	if len(below) > 0 {
 		x.truncations(&b, below)
 	}
+	x.cuts(&b)
 	x.otherElections(&b, below)
 	x.afterRestart(&b)
 	x.starts(&b, len(b) > 0)
@@ -116,6 +117,26 @@ func topicTable(list []*check.LoggedTruncation) narrate.Table {
 		table.Add(topic, words.Comma(len(partitionsOf(byTopic[topic]))), words.Comma(offsets[topic]))
 	}
 	return table
+}
+
+// cuts reports the logs that a recovery has truncated.
+func (x *ServerLogs) cuts(b *narrate.Blocks) {
+	if len(x.Incidents.Cuts) == 0 {
+		return
+	}
+	b.Headline("UNDETERMINED", "the recovery after an unclean stop has cut %s at damaged bytes. That is done, and needs no repair. "+
+		"The question is whether records followed, which the disks may show.", words.Count(len(x.Incidents.Cuts), "log", "logs"))
+	var rows narrate.Blocks
+	for _, c := range x.Incidents.Cuts {
+		rows.Row(2, "cut", "%s", DescribeCut(c))
+	}
+	b.List(rows, x.limit(shownRows), moreRows)
+}
+
+// DescribeCut says where and when a recovery has cut a log.
+func DescribeCut(c check.LoggedCut) string {
+	return fmt.Sprintf("%s at offset %d%s%s (%s)", c.Partition, c.Offset, words.When(c.Broker >= 0, fmt.Sprint(" on broker ", c.Broker)),
+		words.Prefixed(", at ", words.TimeOr(c.TimeMs, "")), c.Source)
 }
 
 // otherElections reports the truncations above the high watermark, and the elections that no truncation below it follows.
