@@ -179,7 +179,9 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		return exit.ErrInterrupted
 	}
 	missing := o.missingGroups(s.inc, g, views)
-	if len(missing) > 0 {
+	deletedMs := s.inc.PositionsDeletedMs()
+	mayBeDeleted := deletedMs > 0 && len(views) == 0 && len(o.groups) > 0
+	if len(missing) > 0 || mayBeDeleted {
 		a.Fail(exit.Incomplete)
 	} else {
 		var found []input.Matcher
@@ -190,7 +192,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	}
 	a.Fail(verdict.GroupsStatus(g, views, gaps))
 	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing, Gaps: gaps, Out: o.out,
-		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0, OnlyHomes: homes != nil}
+		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0, OnlyHomes: homes != nil, DeletedMs: deletedMs}
 	x.Notes = slices.Concat(incident.CoordinatorNotes(s.inc, views), incident.UnservedGroupNotes(s.inc, views))
 	if dir != nil {
 		if err := writeElectionFiles(dir, x.Files()); err != nil {

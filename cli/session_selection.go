@@ -11,7 +11,9 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 
@@ -53,7 +55,9 @@ func (s *session) selectPartitions(opt *incident.Options) (unmatched []logdir.Pa
 		s.explainErrors()
 		e := exit.Usagef("none of the %d partition directories matches --topic and --partition", all)
 		unknown := in.Unmatched(s.c, input.MetadataPartitions(metadata())...)
-		if len(unknown) == 0 {
+		if t, isDeleted := lists.Find(metadata().VanishedTopics(), func(t incident.VanishedTopic) bool { return in.Topics.Match(t.Name) }); isDeleted && len(in.Topics) > 0 {
+			e.Hint("topic %q was deleted at %s, and these inputs have none of its records", t.Name, words.Time(t.DeletedMs))
+		} else if len(unknown) == 0 {
 			e.Hint("only the metadata have such a partition. Add the brokers with its replicas, or give --dead if their disks are gone")
 		}
 		for _, filter := range unknown {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -45,6 +46,17 @@ func (inc *Incident) VanishedTopics() (list []VanishedTopic) {
 	return list
 }
 
+// PositionsDeletedMs returns when __consumer_offsets was last deleted, with the positions of all groups, or 0 if that was
+// not recently.
+func (inc *Incident) PositionsDeletedMs() (ms int64) {
+	for _, t := range inc.With(func(o *Options) { o.Match = nil }).VanishedTopics() {
+		if t.Name == offsetsTopic {
+			ms = max(ms, t.DeletedMs)
+		}
+	}
+	return ms
+}
+
 func (inc *Incident) recentlyDeleted(cl *Cluster) (list []*clusterstate.Topic) {
 	if cl.State == nil {
 		return nil
@@ -67,9 +79,9 @@ func (inc *Incident) vanishedNote() []logdir.Note {
 	}
 	var names []string
 	for _, t := range topics {
-		names = append(names, strconv.Quote(t.Name))
+		names = lists.AppendNew(names, strconv.Quote(t.Name))
 	}
-	text := words.Named("topic", names, shown) + words.Plural(len(names), " was deleted at ", " were deleted, the last at ") + words.Time(topics[0].DeletedMs) +
+	text := words.Named("topic", names, shown) + words.Plural(len(names), words.Plural(len(topics), " was deleted at ", " was last deleted at "), " were deleted, the last at ") + words.Time(topics[0].DeletedMs) +
 		", and these inputs have none of " + words.Plural(len(names), "its", "their") + " records"
 	return []logdir.Note{{Kind: logdir.NoteDeletedTopic, Paths: inc.Case.Inputs, Text: text}}
 }

@@ -125,6 +125,9 @@ func (h *History) Happened(p *PartitionHistory, i int) string {
 		prev = &p.Changes[i-1]
 	}
 	c := &p.Changes[i]
+	if at := p.Topic.RemovedAt; at >= 0 && c.Offset > at && c.Leader < 0 { // with ZooKeeper, the controller first takes the replicas offline
+		return "no leader, as part of the deletion"
+	}
 	said := describeChange(prev, c, p.UncleanAt(i), p.Numbering == zkstate.Numbering)
 	if prev != nil && len(prev.ELR) > 0 && len(c.ELR) == 0 && h.minISRSet(p.Topic.Name, prev.Offset, c) {
 		said += " (min.insync.replicas was changed)"

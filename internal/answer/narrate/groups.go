@@ -21,8 +21,10 @@ type GroupResult struct {
 	AsOf   string // as typed; "" means the end of the logs
 	Unread bool   // some input could not be read
 	// Named is set if the groups were asked for by name. It is normal for the offsets of others to expire.
-	Named    bool
-	Coverage verdict.Coverage
+	Named bool
+	// DeletedMs is when __consumer_offsets was deleted, or 0.
+	DeletedMs int64
+	Coverage  verdict.Coverage
 }
 
 // GroupHeadline is one result: a status word and the sentence after it, not escaped.
@@ -30,14 +32,22 @@ type GroupHeadline struct{ Word, Text string }
 
 // Headlines says what is wrong with the groups, the worst first, or else that nothing is.
 func (t *GroupResult) Headlines() []GroupHeadline {
-	list := slices.Concat(t.problems(), t.expired(), t.jumps(), t.pipelines(), t.doubts())
+	list := slices.Concat(t.problems(), t.deleted(), t.expired(), t.jumps(), t.pipelines(), t.doubts())
 	if len(list) == 0 || !t.anyRead() {
-		return []GroupHeadline{t.allClear()}
+		return append(t.deleted(), t.allClear())
 	}
 	if len(t.Views) > 0 && t.AsOf+t.remarks() != "" {
 		list[0].Text += " (checked: " + t.subject() + t.remarks() + ")"
 	}
 	return list
+}
+
+func (t *GroupResult) deleted() []GroupHeadline {
+	if t.DeletedMs == 0 {
+		return nil
+	}
+	return []GroupHeadline{{"DELETED", "__consumer_offsets was deleted at " + words.Time(t.DeletedMs) +
+		", so all earlier positions are gone. auto.offset.reset decides where those groups start"}}
 }
 
 // anyRead reports whether some partition of __consumer_offsets was read.

@@ -37,6 +37,8 @@ type Groups struct {
 	Chosen  bool // --group was given
 	// OnlyHomes is set if only the partitions of __consumer_offsets that have these groups were read.
 	OnlyHomes bool
+	// DeletedMs is when __consumer_offsets was deleted, or 0.
+	DeletedMs int64
 }
 
 // These limit the groups, and the positions of one group, that are shown without --all.

@@ -8,7 +8,7 @@ import (
 )
 
 func (t *Groups) result() *narrate.GroupResult {
-	return &narrate.GroupResult{Groups: t.Groups, Views: t.Views, Gaps: t.Gaps, AsOf: t.AsOf, Unread: t.Scope.Errors > 0, Named: t.Chosen, Coverage: *page.Covered(t.Scope)}
+	return &narrate.GroupResult{Groups: t.Groups, Views: t.Views, Gaps: t.Gaps, AsOf: t.AsOf, Unread: t.Scope.Errors > 0, Named: t.Chosen, DeletedMs: t.DeletedMs, Coverage: *page.Covered(t.Scope)}
 }
 
 // headlines says what is wrong with the groups, the worst first, or else that nothing is.

@@ -55,7 +55,7 @@ func (s *groupsScreen) Start() ui.Task {
 		// The groups' commits count even if --topic leaves __consumer_offsets out.
 		inc := source.Incident.With(func(o *incident.Options) { o.Progress, o.Match, o.Transactions = progress, nil, true })
 		groups := inc.QueryGroups(ctx, incident.GroupQuery{Follows: func(string) bool { return true }})
-		result := narrate.GroupResult{Groups: groups, Views: groups.Views(filter), Coverage: verdict.CoverageOf(source.Incident)}
+		result := narrate.GroupResult{Groups: groups, Views: groups.Views(filter), DeletedMs: inc.PositionsDeletedMs(), Coverage: verdict.CoverageOf(source.Incident)}
 		c.Unread = slices.Concat(groups.Errors, groups.Shares.Errors)
 		for p := range inc.MeetGroups(ctx, result.Views) {
 			c.Unread = append(c.Unread, p.Errors...)
