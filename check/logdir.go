@@ -151,8 +151,8 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 			x.AddClaim("%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last)
 		}
 		x.Kafka = "Accepts the file, and uses the last of the duplicate lines."
-		x.ByHand = "This is harmless."
-		x.Next = x.ByHand + " kafsck repair plan writes the file with one line per partition."
+		x.ByHand = "Kafka never writes such a file. With the broker stopped, leave only the right line of each partition."
+		x.Next = "Kafka never writes such a file, so the value that applies may be wrong. kafsck repair plan writes it with one line per partition."
 		return only(x)
 	}
 	return nil

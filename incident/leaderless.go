@@ -51,10 +51,51 @@ func leaderless(cl *Cluster, selects func(topic string, partition int32) bool) m
 		if last := lists.Last(p.Changes); last.Leader < 0 && lastLedMs(cl, p.Changes) < lastStart {
 			// The last known leader may run, and still wait for the ELR to become empty.
 			down := lists.Without(last.LastKnownELR, func(id int32) bool { return model.IsRunning(cl, id) })
-			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = slices.Concat(last.ISR, last.ELR, down)
+			hasLostDisk := func(broker int32) bool { return runsWithoutDisk(cl, p.Changes, broker) }
+			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = lists.Without(slices.Concat(last.ISR, last.ELR, down), hasLostDisk)
 		}
 	}
 	return awaited
+}
+
+// runsWithoutDisk reports whether a broker has registered again without the directory that had its replica under the last
+// leader. No election waits for that broker.
+func runsWithoutDisk(cl *Cluster, changes []kraft.Change, id int32) bool {
+	broker := cl.State.Brokers[id]
+	for _, c := range slices.Backward(changes) {
+		i := slices.Index(c.Replicas, id)
+		if c.Leader < 0 {
+			continue
+		}
+		hasDirectory := 0 <= i && i < len(c.Directories) && !c.Directories[i].IsReservedDirectory()
+		if broker == nil || !hasDirectory {
+			return false
+		}
+		registered := lists.Last(broker.Events).LogDirs
+		return len(registered) > 0 && !slices.Contains(registered, c.Directories[i])
+	}
+	return false
+}
+
+// withoutDisk names the brokers that have come back without the disk of some of the partitions.
+func withoutDisk(cl *Cluster, partitions map[string][]int32) string {
+	var brokers []int32
+	for id, p := range cl.State.Partitions {
+		t := cl.State.Topics[id.Topic]
+		if t == nil || t.RemovedAt >= 0 {
+			continue
+		}
+		if _, isAmong := partitions[fmt.Sprint(t.Name, "-", id.Partition)]; isAmong {
+			hasLostDisk := func(broker int32) bool { return runsWithoutDisk(cl, p.Changes, broker) }
+			brokers = lists.AppendNew(brokers, lists.Filter(lists.Last(p.Changes).Replicas, hasLostDisk)...)
+		}
+	}
+	return words.When(len(brokers) > 0, ". A disk of "+model.BrokerList(lists.Distinct(brokers))+" is gone")
+}
+
+// whileRunning says that the partitions were not merely stopped with the entire cluster.
+func whileRunning(cl *Cluster) string {
+	return words.If(len(cl.State.Brokers) == 1, "although the broker ran", "while other brokers ran")
 }
 
 // lastLedMs returns when a partition without a leader lost it. With ZooKeeper, only the next controller records that, so the
@@ -85,7 +126,8 @@ func (inc *Incident) leaderlessNotes() (notes []logdir.Note) {
 			continue
 		}
 		brokers := slices.Concat(slices.Collect(maps.Values(awaited))...)
-		notes = append(notes, inc.noLeaderNote("%s had no leader while other brokers ran, so clients got nothing%s", words.Few(lists.SortedKeys(awaited), namesInNote), waitingFor(brokers)))
+		why := waitingFor(brokers) + withoutDisk(cl, awaited)
+		notes = append(notes, inc.noLeaderNote("%s had no leader %s, so clients got nothing%s", words.Few(lists.SortedKeys(awaited), namesInNote), whileRunning(cl), why))
 	}
 	return notes
 }
@@ -130,8 +172,8 @@ func UnservedGroupNotes(inc *Incident, views GroupViews) (notes []logdir.Note) {
 			}
 		}
 		if len(groups) > 0 {
-			notes = append(notes, inc.noLeaderNote("%s could not read %s, which had no leader while other brokers ran",
-				words.Named("group", lists.Distinct(groups), namesInNote), words.Few(lists.Distinct(partitions), namesInNote)))
+			notes = append(notes, inc.noLeaderNote("%s could not read %s, which had no leader %s",
+				words.Named("group", lists.Distinct(groups), namesInNote), words.Few(lists.Distinct(partitions), namesInNote), whileRunning(cl)))
 		}
 	}
 	return notes

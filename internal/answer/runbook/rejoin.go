@@ -150,7 +150,12 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 	if slices.Contains(holdersOf(r.restart.Unkept), b) {
 		r.checkConditions(b, decision.Condition{Kind: decision.EndsKept})
 	}
-	s := r.addStart(stopped, "Start %s. The leaders have all committed records, and it fetches what it lacks.", b.Label())
+	why := "The leaders have all committed records, and it fetches what it lacks."
+	isOnly := func(x verdict.OwnLog) bool { return x.Broker == b && x.Standing == incident.OnlyReplica }
+	if only := lists.Filter(r.restart.OwnLogs, isOnly); len(only) > 0 {
+		why = "It has the only replica of " + fewLogs(only) + ". What it lacks of other partitions, it fetches from their leaders."
+	}
+	s := r.addStart(stopped, "Start %s. %s", b.Label(), why)
 	if !slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
 		s.Instead = []steps.Alternative{r.alternative("That assumes that the others run. If all are down, start none, and run:", task.Verdict, "--stopped")}
 	}

@@ -328,8 +328,9 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 			owner[better].Inputs[assemble.FilePath(better.dir, seg.Log.Name)] = true
 		}
 	}
+	why := words.If(better.epoch > worse.epoch, "The directory with the newer epoch was written last", "Their epochs do not show which was written last, so the longer one stays")
 	b.moveAside(t, worse.dir, x, worse.lossesIfRemoved(),
-		describe(better)+", "+describe(worse)+". The directory with the newer epoch was written last. First save the records that only the other one has")
+		describe(better)+", "+describe(worse)+". "+why+". First save the records that only the other one has")
 }
 
 // compareWithSurvivor splits the offsets of a broker's second live directory by whether the surviving one has

@@ -65,8 +65,17 @@ func (t *RepairPlan) changedEntries(a *repair.Action) (changes []string) {
 		for _, x := range written {
 			added[x.key] = x
 		}
+		isOld := map[entry]bool{}
 		for _, x := range old {
-			if next, stays := added[x.key]; !stays {
+			isOld[x] = true
+		}
+		for _, x := range old {
+			next, stays := added[x.key]
+			if stays && next != x && isOld[next] { // a repeated line, of which another one stays
+				changes = append(changes, fmt.Sprint(x, " is removed"))
+				continue
+			}
+			if !stays {
 				changes = append(changes, fmt.Sprint(x, " is removed"))
 			} else if next != x {
 				changes = append(changes, fmt.Sprint(x, " becomes ", next))
