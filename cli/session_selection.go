@@ -10,6 +10,7 @@ import (
 
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
@@ -55,9 +56,11 @@ func (s *session) selectPartitions(opt *incident.Options) (unmatched []logdir.Pa
 		s.explainErrors()
 		e := exit.Usagef("none of the %d partition directories matches --topic and --partition", all)
 		unknown := in.Unmatched(s.c, input.MetadataPartitions(metadata())...)
-		if t, isDeleted := lists.Find(metadata().VanishedTopics(), func(t incident.VanishedTopic) bool { return in.Topics.Match(t.Name) }); isDeleted && len(in.Topics) > 0 {
-			e.Hint("topic %q was deleted at %s, and these inputs have none of its records", t.Name, words.Time(t.DeletedMs))
-		} else if len(unknown) == 0 {
+		deleted := deletedSelections(in, metadata())
+		for _, topic := range deleted {
+			e.Hint("%s", topic)
+		}
+		if len(unknown)+len(deleted) == 0 {
 			e.Hint("only the metadata have such a partition. Add the brokers with its replicas, or give --dead if their disks are gone")
 		}
 		for _, filter := range unknown {
@@ -68,7 +71,26 @@ func (s *session) selectPartitions(opt *incident.Options) (unmatched []logdir.Pa
 	if i := slices.IndexFunc(leaders, isUnknown); i >= 0 {
 		return nil, exit.Usagef("--leader %s=%d: no such partition among the inputs", leaders[i], opt.Leaders[leaders[i]])
 	}
+	if len(unmatched) > 0 {
+		for _, deleted := range deletedSelections(in, metadata()) {
+			unmatched = append(lists.Without(unmatched, func(e logdir.PathError) bool { return e.Path == deleted.Path }), deleted)
+		}
+	}
 	return unmatched, nil
+}
+
+// deletedSelections returns an error for each topic that --topic selects, and that is gone with all its directories.
+func deletedSelections(in *input.Options, metadata *incident.Incident) (list []logdir.PathError) {
+	for _, t := range metadata.VanishedTopics() {
+		flag := "--topic " + t.Name
+		isListed := slices.ContainsFunc(list, func(e logdir.PathError) bool { return e.Path == flag })
+		isCreatedAgain := closing.HasTopic(metadata.Clusters, t.Name)
+		isSelected := len(in.Topics) > 0 && in.Topics.Match(t.Name)
+		if isSelected && !isListed && !isCreatedAgain {
+			list = append(list, logdir.PathError{Path: flag, Err: fmt.Errorf("it was deleted at %s, and these inputs have none of its records", words.Time(t.DeletedMs))})
+		}
+	}
+	return list
 }
 
 // answersWithoutPartitions reports whether the verb has something to say about inputs that have no partition.

@@ -90,7 +90,7 @@ func withoutDisk(cl *Cluster, partitions map[string][]int32) string {
 			brokers = lists.AppendNew(brokers, lists.Filter(lists.Last(p.Changes).Replicas, hasLostDisk)...)
 		}
 	}
-	return words.When(len(brokers) > 0, ". A disk of "+model.BrokerList(lists.Distinct(brokers))+" is gone")
+	return words.When(len(brokers) > 0, ". Their disk was missing at the last start of "+model.BrokerList(lists.Distinct(brokers)))
 }
 
 // whileRunning says that the partitions were not merely stopped with the entire cluster.

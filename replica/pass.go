@@ -35,7 +35,7 @@ func (l *Log) newWalker() *walk.Walker {
 
 func (l *Log) corrector() *headers.Corrector {
 	return &headers.Corrector{Segments: l.Segments, Checkpoint: l.Checkpoint, HighWatermark: l.HighWatermark, RecoveryPoint: l.RecoveryPoint,
-		Dense: l.dense, Doubts: l.doubts, Astray: l.astray}
+		Dense: l.dense, Doubts: l.doubts, Astray: l.astray, Partition: l.Partition}
 }
 
 // watchedLog describes the log to the watchers.
@@ -113,9 +113,7 @@ func (l *Log) findAstrayOffsets(ctx context.Context) error {
 	if (l.Ascending && !l.mayBeAstray) || l.Swapped { // the cleaner's output may overlap the segments that it replaces
 		return nil
 	}
-	corrector := l.corrector()
-	corrector.CleanedBelow, _ = l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
-	found, err := corrector.FindAstray(ctx, l.Blocks(math.MinInt64, math.MaxInt64))
+	found, err := l.corrector().FindAstray(ctx, l.Blocks(math.MinInt64, math.MaxInt64))
 	if err != nil || len(found) == 0 {
 		return err
 	}

@@ -43,7 +43,8 @@ func nullable(s string) *string {
 
 // rangeOf converts a loss to the form in which receipts identify it.
 func rangeOf(l *incident.Loss, saved receipt.Saved) receipt.Loss {
-	r := receipt.Loss{From: l.From, To: l.To, Epochs: l.Epochs, Cause: l.Cause, Committed: string(l.Committed), Records: l.Records, Saved: saved}
+	epochs, areCertain := l.WrittenIn()
+	r := receipt.Loss{From: l.From, To: l.To, Epochs: epochs, AreEpochsUncertain: len(epochs) > 0 && !areCertain, Cause: l.Cause, Committed: string(l.Committed), Records: l.Records, Saved: saved}
 	if e := l.Election; e != nil {
 		r.Election = &receipt.Election{Epoch: e.Epoch, Leader: e.Leader, Offset: e.Offset, TimeMs: e.TimeMs}
 	}

@@ -53,6 +53,12 @@ func (j *Finder) findWithoutLeader() error {
 	}
 	a.addAcknowledged(acked...)
 	traces := a.losses()
+	if log := p.StandIn(); log != nil {
+		excuseElections(p, log, traces)
+		if err := markUnclassified(log, traces); err != nil {
+			return err
+		}
+	}
 	j.addReaders(traces, nil)
 	p.Losses = append(setAside, traces...)
 	Sort(p.Losses)

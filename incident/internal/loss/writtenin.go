@@ -36,6 +36,9 @@ func shownEpochs(p *model.Partition, log *model.Copy, l *model.Loss) []int32 {
 	if l.From == nil || l.To == nil {
 		return nil
 	}
+	if slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == model.RemoteState }) {
+		return l.Epochs // from the checkpoint that Kafka stores with a remote segment
+	}
 	for c := range p.ReadableCopies {
 		epochs := c.Log.ShownEpochs(*l.From, *l.To)
 		if len(epochs) == 0 {

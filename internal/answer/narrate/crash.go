@@ -72,7 +72,7 @@ var settledBy = map[string]string{
 	incident.SettledByAcks:       "The acknowledgements show that this lost nothing, apart from any loss that is reported here",
 	incident.SettledByTruncation: "The server logs show what was truncated",
 	incident.SettledByCleanStart: "The server logs show that the shutdown was clean",
-	incident.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost in those partitions, but records of acks=1 producers may be",
+	incident.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost there, but records sent with acks=1 may be",
 	incident.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
 }
 

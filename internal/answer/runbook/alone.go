@@ -313,13 +313,6 @@ func (r *runbook) repairWithoutBroker() steps.List {
 	if r.Metadata.Journal {
 		return r.repairJournal()
 	}
-	isRepairing := r.Verb == "repair" || len(r.plans()) > 0 || r.Planned != nil
-	if dir := r.Metadata.NamedIn; dir != "" && !isRepairing {
-		s := r.add(steps.AddInput, "check the log directory", nil, "Check the log directory. A segment alone does not show whether other replicas have these records, or whether its broker may start.")
-		s.Command = OnPaths(dir)("")
-		s.Continues = true
-		return r.list
-	}
 	if !r.repairInPlace() {
 		r.correctByHand()
 	}

@@ -59,6 +59,8 @@ func (r *runbook) build() steps.List {
 		return r.nameCopies()
 	case r.Verb == "" && r.forOwnEmptyDisk() != nil:
 		return r.forOwnEmptyDisk()
+	case r.hasOnlyNamedFiles():
+		return r.withDecisions(r.leadToLogDirectory())
 	case r.hasNoBroker():
 		return r.withDecisions(r.repairWithoutBroker())
 	case r.isIncident():

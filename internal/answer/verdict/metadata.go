@@ -34,7 +34,7 @@ type Metadata struct {
 	OnlyNode bool
 	// LoneCopy is set if the inputs are partition directories from one place, and nothing shows whose they are.
 	LoneCopy bool
-	// NamedIn is the log directory of such a copy, if only some of its segments were given.
+	// NamedIn is the log directory around the inputs, if those are only segments of one broker.
 	NamedIn string `cbor:",omitempty"`
 	// Controllers are the nodes that are no brokers.
 	Controllers []incident.BrokerRef
@@ -95,7 +95,7 @@ func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 		b := clusters[0].Brokers[0]
 		m.OnlyNode = clusters[0].IsAlone()
 		m.LoneCopy = !b.IDKnown && !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return !d.Bare })
-		if m.LoneCopy && len(b.Dirs) == 1 && len(b.Dirs[0].Partitions) > 0 {
+		if len(b.Dirs) == 1 && len(b.Dirs[0].Partitions) > 0 {
 			m.NamedIn = b.Dirs[0].Partitions[0].NamedIn
 		}
 	}

@@ -95,6 +95,8 @@ type Loss struct {
 	To   *int64 `json:"to"`
 	// Epochs are the leader epochs of the lost records, as far as they are known.
 	Epochs []int32 `json:"epochs"`
+	// AreEpochsUncertain is set if Epochs are only those that are possible.
+	AreEpochsUncertain bool `json:"epochsUncertain,omitempty"`
 	// Election is the election that caused the loss. It is nil if none is known, as in exports of
 	// earlier releases.
 	Election *Election `json:"election"`

@@ -61,7 +61,7 @@ type loss struct {
 	From, To                *int64
 	Epochs                  []int32
 	Basis, Committed, Cause string
-	AtRisk                  bool
+	AtRisk, EpochsCertain   bool
 }
 
 // covers reports whether the loss names a record. A range without an end names none.

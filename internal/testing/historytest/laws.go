@@ -1,7 +1,9 @@
 package historytest
 
 import (
+	"maps"
 	"path/filepath"
+	"slices"
 )
 
 // History is a history on disk, and the program that is asked about it.
@@ -122,6 +124,7 @@ func (h *History) deniesNoLoss(result *Result, shape Shape, p *Partition, a *ans
 
 // inventsNoLoss is the law that a record which is called committed and lost is both.
 func (p *Partition) inventsNoLoss(result *Result, a *answer) {
+	p.inventsNoEpoch(result, a)
 	for _, l := range a.lossesOf(p) {
 		if l.Committed != yes || l.From == nil || l.To == nil {
 			continue
@@ -132,6 +135,29 @@ func (p *Partition) inventsNoLoss(result *Result, a *answer) {
 				result.Worsen(FalseLoss)
 				result.Violate("false-loss/"+why+"-"+l.Basis, "offset %d of %s is called committed and lost (%s): %v", offset, p.Name, l.Cause, a)
 			}
+		}
+	}
+}
+
+// inventsNoEpoch is the law that the epochs which an answer states as certain for a lost range are those in which its
+// records were written: each has a record there, and each offset has a record of one of them.
+func (p *Partition) inventsNoEpoch(result *Result, a *answer) {
+	for _, l := range a.lossesOf(p) {
+		if !l.EpochsCertain || l.From == nil || l.To == nil {
+			continue
+		}
+		written := map[int32]bool{}
+		isNamed := map[int64]bool{}
+		for _, r := range p.Records {
+			if *l.From <= r.Offset && r.Offset < *l.To {
+				written[r.Epoch] = true
+				isNamed[r.Offset] = isNamed[r.Offset] || slices.Contains(l.Epochs, r.Epoch)
+			}
+		}
+		namesOther := slices.ContainsFunc(l.Epochs, func(e int32) bool { return !written[e] })
+		leavesOut := slices.Contains(slices.Collect(maps.Values(isNamed)), false)
+		if namesOther || leavesOut {
+			result.Violate("false-epoch/"+l.Basis, "offsets [%d, %d) of %s were not written in exactly the epochs %v: %v", *l.From, *l.To, p.Name, l.Epochs, a)
 		}
 	}
 }

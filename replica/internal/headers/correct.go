@@ -16,8 +16,8 @@ type Corrector struct {
 	Checkpoint []epoch.Entry // the log's leader-epoch-checkpoint
 	// HighWatermark and RecoveryPoint are nil if they are unknown.
 	HighWatermark, RecoveryPoint *int64
-	// CleanedBelow is the log's line in cleaner-offset-checkpoint, or 0.
-	CleanedBelow int64
+	// Partition is the log's directory, or nil.
+	Partition *logdir.Partition
 	// Dense is true if no gap and no compacted batch has been found, so offsets should be consecutive.
 	Dense  bool
 	Doubts []Doubt
@@ -123,6 +123,10 @@ func (c *Corrector) correctBase(b *block.Block, n Neighbours) {
 	}
 	expectedEnd := prevEnd + b.WrittenSpan()
 	fillsGapExactly := n.Adjacent && n.Next.Flaws == 0 && n.Next.WrittenBase == expectedEnd
+	endsSegment := fillsGapExactly && n.Next.Segment != b.Segment
+	if endsSegment && b.WrittenBase > prevEnd && c.endsMergedSegment(b) {
+		return
+	}
 	if fillsGapExactly || n.Next == nil && c.lastBatchHasWrongBase(b, prevEnd, expectedEnd) {
 		b.Flaws |= block.SuspectBase
 		b.Base, b.Last = prevEnd, expectedEnd-1

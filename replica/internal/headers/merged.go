@@ -18,12 +18,27 @@ import (
 // intact batches after it. Rising offsets need a second sign, because a segment that was overwritten with a later one
 // has those too.
 func (c *Corrector) isInMergedSegment(b *block.Block, following []block.Block) bool {
-	if len(following) > 0 && following[0].Segment == b.Segment {
-		gap := following[0].WrittenBase - b.Next()
-		isCleaned := gap > 0 || b.Last < c.CleanedBelow
-		return gap >= 0 && (isCleaned || lastIndexedOffset(c.Segments[b.Segment]) >= b.Base)
+	if len(following) == 0 || following[0].Segment != b.Segment {
+		return c.endsMergedSegment(b)
 	}
-	return lastIndexedOffset(c.Segments[b.Segment]) >= b.Base
+	gap := following[0].WrittenBase - b.Next()
+	return gap > 0 || (gap == 0 && (c.isCleaned(b) || c.isIndexed(b)))
+}
+
+// endsMergedSegment is isInMergedSegment for the last batch of a segment, which no other batch confirms. The time index alone
+// does not either, because a recovery would have built it from a wrong offset.
+func (c *Corrector) endsMergedSegment(b *block.Block) bool { return c.isCleaned(b) && c.isIndexed(b) }
+
+func (c *Corrector) isCleaned(b *block.Block) bool {
+	if c.Partition == nil {
+		return false
+	}
+	line, _ := c.Partition.LogDir.CleanerOffsets.Line(c.Partition)
+	return b.WrittenBase < line
+}
+
+func (c *Corrector) isIndexed(b *block.Block) bool {
+	return lastIndexedOffset(c.Segments[b.Segment]) >= b.WrittenBase
 }
 
 // lastIndexedOffset returns the offset of the last entry in a segment's time index. Kafka adds one for the newest timestamp
