@@ -92,6 +92,7 @@ func summary(r *closing.Result) string {
 			add(true, "%d unverified %s", n, doubt)
 		}
 	}
+	add(len(r.Stranded) > 0, "will skip %v", r.Stranded)
 	add(r.Outdated, "outdated")
 	add(len(r.NotBack) > 0, "not back")
 	add(len(r.Vanished) > 0, "vanished")
@@ -141,6 +142,19 @@ func TestRecordsAreFoundByOffsetOrContent(t *testing.T) {
 		{"A deleted topic is not back", lost, plain + "delete", "", "8 missing, gap 0..8 unknown, gone, not back"},
 		{"A new topic of that name has only what was sent to it", lost, plain + "delete\ncreate 2\nreplica 2\nsegment 0\n" + abc, "", "5 missing, 3 restored, gap 0..5 unknown, gone"},
 		{"A topic that was deleted before the evidence is named", plain + "delete", plain + "delete\nwait", "", "vanished, passes"},
+	})
+}
+
+func TestAGroupBeyondTheEndIsNamed(t *testing.T) {
+	const (
+		read    = "create 1,2\nchange isr=1\ncommit g 8 -1\nwait\nleader 2 isr=2\n"
+		both    = "replica 1 e0:0..5\nreplica 2 e0:0..5"
+		missing = "3 missing, gap 5..8 yes"
+	)
+	checkRows(t, []row{
+		{"Under a leader", lost, read + both, "", missing + ", will skip [{g t-0}]"},
+		{"Also if several replicas have none", lost, read + "leader none\n" + both, "", "will skip [{g t-0}], unchecked"},
+		{"Not after its reset", lost, read + "commit g 5 -1\n" + both, "", missing},
 	})
 }
 

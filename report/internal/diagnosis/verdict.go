@@ -127,7 +127,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	// The last notes are the first to be left out for lack of room.
 	notes := t.itemsOf(verdict.OK)
 	isOutage := func(it item) bool { return it.isOutage }
-	s.sections = append(s.sections, grouped(lists.Filter(notes, isOutage))...)
+	s.addOutages(lists.Filter(notes, isOutage))
 	if text := back.StraySentence(); text != "" {
 		s.sections = append(s.sections, section{word: "note", headline: text})
 	}
@@ -137,6 +137,18 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		s.details = []string{"Details: add --full, or --partition " + cmp.Or(t.items[0].partition, "NAME")}
 	}
 	return s
+}
+
+// addOutages puts the notes on partitions without a leader below the headline that counts those partitions, if there is one.
+func (s *sheet) addOutages(notes []item) {
+	at := slices.IndexFunc(s.sections, func(x section) bool { return x.word == verdict.NoLeader.Word() })
+	if at < 0 {
+		s.sections = append(s.sections, grouped(notes)...)
+		return
+	}
+	for _, note := range notes {
+		s.sections[at].summary = slices.Insert(s.sections[at].summary, 0, labelRow(plain, note.prose+"."))
+	}
 }
 
 // warnings returns the lines above the headlines of a verdict, and the events that they name.
