@@ -118,7 +118,7 @@ func (r *runbook) repairAlone() (ends bool) {
 		return r.hasRejoined()
 	}
 	r.toStart = r.Case.Seen.Brokers
-	r.Wait = verdict.Wait{}
+	r.wait = verdict.Wait{}
 	r.isOnOneMachine = true
 	if r.isRunning(b) {
 		if r.holdStop() {

@@ -59,7 +59,7 @@ func (r *runbook) followCluster() (ends bool) {
 	if checksFiles && needsStart {
 		return false
 	}
-	r.Wait = verdict.Wait{}
+	r.wait = verdict.Wait{}
 	r.isOnOneMachine = true
 	switch {
 	case needsStart:

@@ -20,9 +20,10 @@ import (
 // ForEmptyDisk returns the way back for a broker whose log directories have neither a partition nor the metadata. What the
 // cluster has not shown is the operator's to check.
 func ForEmptyDisk(c Commands, disk starts.EmptyDisk, isFormatted bool) steps.List {
-	r := &runbook{State: State{Case: new(verdict.Case), Commands: c}, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Release: broker.Latest}}, judged: starts.JudgeEmptyDisk(disk)}
-	r.Folder = folderInMemory(&c)
-	r.Metadata.OneDisk.IsEmpty = true
+	s := State{Case: new(verdict.Case), Commands: c}
+	s.Folder = folderInMemory(&c)
+	s.Metadata.OneDisk.IsEmpty = true
+	r := &runbook{State: s, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Release: broker.Latest}}, judged: starts.JudgeEmptyDisk(disk)}
 	var node incident.BrokerRef
 	if s := r.judged.Survey(); s != nil && s.Broker != restorecall.AnyStopped {
 		node = verdict.BrokerRefs(s.Broker)[0]

@@ -29,7 +29,7 @@ func TestAnOutageIsExplainedUntilTheStepsHaveAStart(t *testing.T) {
 
 func TestABrokerThatIsTakenToRunIsNotKeptStopped(t *testing.T) {
 	r := emptyRunbook()
-	r.Wait.Holders = verdict.BrokerRefs(1, 2)
+	r.wait.Holders = verdict.BrokerRefs(1, 2)
 	r.Running = []int32{2}
 	if got := r.keepStopped(true)[0].Text; got != "Keep broker 1 stopped for now." {
 		t.Error(got)

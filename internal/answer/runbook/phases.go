@@ -32,6 +32,7 @@ var phases = []phase{evidencePhase, keepPhase, repairPhase, startPhase, restoreP
 func Steps(s State) steps.List { return afterLostFound(s, stepsOfPhase(s)) }
 
 func stepsOfPhase(s State) steps.List {
+	s = withPlanInForce(s)
 	r := newRunbook(s)
 	list := r.build()
 	if left := r.findUnremoved(list); len(left) > 0 {
@@ -42,13 +43,18 @@ func stepsOfPhase(s State) steps.List {
 	return list
 }
 
+// withPlanInForce returns a state whose Planned is the plan that the steps have to apply, or nil.
+func withPlanInForce(s State) State {
+	if s.Planned == nil && !newRunbook(s).predatesRepair() {
+		s.Planned = s.Pending
+	}
+	if newRunbook(s).planIsOptional() {
+		s.Planned = nil
+	}
+	return s
+}
+
 func (r *runbook) build() steps.List {
-	if r.Planned == nil && !r.predatesRepair() {
-		r.Planned = r.Pending
-	}
-	if r.planIsOptional() {
-		r.Planned = nil
-	}
 	switch {
 	case r.Folder.FromEarlier && r.leavesNoRestore():
 		return ToVerdict(r.Commands)

@@ -100,11 +100,10 @@ func (r *runbook) scriptCommand() string {
 
 // Script returns a shell script with Kafka's own commands for the aborts and the planned resets.
 func Script(s State) string {
-	r := newRunbook(s)
-	if r.Pending != nil {
-		r.Applied = append(slices.Clip(r.Applied), *r.Pending)
+	if s.Pending != nil {
+		s.Applied = append(slices.Clip(s.Applied), *s.Pending)
 	}
-	commands, _, _ := r.kafkaSteps()
+	commands, _, _ := newRunbook(s).kafkaSteps()
 	return ScriptOf(withFile(commands, s.CommandConfig))
 }
 

@@ -139,6 +139,8 @@ type runbook struct {
 	undo steps.List
 	// onlyQuorum is set if the list ends with the restore of the quorum, which puts no record in danger.
 	onlyQuorum bool
+	// wait begins as State.Wait. A stage can learn of further brokers that may be down, or that no other disk is needed.
+	wait verdict.Wait
 	// toStart are the brokers that are down or have to be.
 	toStart []incident.BrokerRef
 }
@@ -148,7 +150,7 @@ func newRunbook(s State) *runbook {
 		s.Folder = folderInMemory(&s.Commands)
 	}
 	s.Nodes = s.Nodes.WithStopped(s.Case.Restart.Stopped)
-	return &runbook{State: s, restart: &s.Case.Restart}
+	return &runbook{State: s, restart: &s.Case.Restart, wait: s.Wait}
 }
 
 // downOrRepaired returns the brokers that are down, or have to be for a repair. A dead one is left to replaceDead, even if
@@ -206,13 +208,13 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 		return nil
 	}
 	isRunning := func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
-	brokers := lists.Without(verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...), isRunning)
+	brokers := lists.Without(verdict.Union(r.toStart, slices.Concat(r.wait.KeepStopped, r.wait.Holders)...), isRunning)
 	firstStart := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start })
 	hasNothingToWaitFor := firstStart < 0 && !ended && !r.list.Has(steps.Plan, steps.Save)
 	if firstStart == 0 || hasNothingToWaitFor {
 		brokers = nil
 	}
-	unsure := r.Wait.MayBeDown
+	unsure := r.wait.MayBeDown
 	if r.Case.LacksReplicas() && !r.Metadata.LoneCopy {
 		unsure = lists.Without(r.Case.Seen.Brokers, r.Nodes.SeemsToServe)
 	}

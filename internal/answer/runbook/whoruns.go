@@ -34,7 +34,7 @@ func (r *runbook) askWhoRuns() (ends bool) {
 	why := "The files do not show it."
 	if suspects := r.restart.MayHaveCrashed; len(suspects) > 0 && r.isIncident() {
 		unsure = verdict.Union(unsure, suspects...)
-		r.Wait.MayBeDown = verdict.Union(r.Wait.MayBeDown, suspects...)
+		r.wait.MayBeDown = verdict.Union(r.wait.MayBeDown, suspects...)
 		why = "A log ends below its own high watermark, as after a power cut. If all brokers went down, Kafka can elect that log, and the others then truncate theirs."
 	}
 	n := len(unsure)
