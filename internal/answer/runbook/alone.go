@@ -18,7 +18,7 @@ import (
 )
 
 // isOneDisk reports whether the inputs are one broker of several, and nothing shows that the incident concerns the others.
-func (r *runbook) isOneDisk() bool {
+func (r *facts) isOneDisk() bool {
 	c := r.Case
 	hasOthers := c.LacksReplicas() || r.hasAnswer()
 	oneOfSeveral := hasOthers && len(c.Seen.Brokers) == 1 && c.Seen.Brokers[0].Known
@@ -28,7 +28,7 @@ func (r *runbook) isOneDisk() bool {
 }
 
 // ownRoute returns the route on which the one node among the inputs may start without the files of any other.
-func (r *runbook) ownRoute() starts.Route {
+func (r *facts) ownRoute() starts.Route {
 	isController := len(r.Case.Seen.Brokers) == 0 && len(r.Metadata.Controllers) > 0
 	switch {
 	case r.Metadata.OnlyNode || r.Metadata.Journal || isController:
@@ -40,7 +40,7 @@ func (r *runbook) ownRoute() starts.Route {
 }
 
 // staysOnMachine reports whether that node's own machine can remove all obstacles that its route leaves.
-func (r *runbook) staysOnMachine() bool {
+func (r *facts) staysOnMachine() bool {
 	route := r.ownRoute()
 	left := r.obstacles().After(route).Without(decision.Finding, decision.Repair, decision.OtherDisks, decision.OwnMetadata)
 	left = left.Without(decision.LastCopy, decision.Unmet, decision.RunsElsewhere, decision.NoIntactLeader)
@@ -51,16 +51,16 @@ func (r *runbook) staysOnMachine() bool {
 }
 
 // rejoinsAlone reports whether the inputs are one broker of a cluster, and no log needs the files of the others before a start.
-func (r *runbook) rejoinsAlone() bool { return r.ownRoute() == starts.OneDisk && r.staysOnMachine() }
+func (r *facts) rejoinsAlone() bool { return r.ownRoute() == starts.OneDisk && r.staysOnMachine() }
 
 // showsDanger reports whether the inputs show more than files that a plan repairs.
-func (r *runbook) showsDanger() bool {
+func (r *facts) showsDanger() bool {
 	c := r.Case
 	return c.Missing().Partitions+c.Seen.Unclean+len(r.restart.Blocking)+len(r.Dead) > 0 || c.Extension.Needed
 }
 
 // standsAlone reports whether the inputs are one node or one copy, whose repair depends on no other.
-func (r *runbook) standsAlone() bool {
+func (r *facts) standsAlone() bool {
 	oneController := len(r.Case.Seen.Brokers) == 0 && len(r.Metadata.Controllers) == 1
 	unreplicated := (r.Metadata.OnlyNode || oneController) && !r.showsDanger()
 	return r.rejoinsAlone() || r.hasNoBroker() || unreplicated
@@ -76,9 +76,9 @@ func (r *runbook) needsNoFolder() bool {
 
 // takesOneCommand reports whether kafsck repair PATH can take the place of a plan file. It knows nothing of an
 // incident's progress, and needs the directories themselves.
-func (r *runbook) takesOneCommand() bool { return r.hasPlainDirectories() && r.standsAlone() }
+func (r *facts) takesOneCommand() bool { return r.hasPlainDirectories() && r.standsAlone() }
 
-func (r *runbook) hasPlainDirectories() bool {
+func (r *facts) hasPlainDirectories() bool {
 	inIncident := r.Folder.isOnDisk() || len(r.Flags()) > 0
 	needsFlags := r.restart.Plan.Records || r.Unfiltered != ""
 	return len(r.Bundles) == 0 && !inIncident && !needsFlags
@@ -140,7 +140,7 @@ func (r *runbook) repairAlone() (ends bool) {
 }
 
 // needsWayBack reports whether the one broker among the inputs gets the steps to its start. Otherwise the run is an analysis.
-func (r *runbook) needsWayBack(b incident.BrokerRef) bool {
+func (r *facts) needsWayBack(b incident.BrokerRef) bool {
 	if r.Metadata.OnlyNode { // the backup of a repair keeps every byte, and no other copy exists
 		isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != incident.FindsIntact })
 		isPlain := r.hasPlainDirectoriesOf(b) && !r.FolderExists && r.Case.Closing == nil
@@ -160,17 +160,17 @@ func (r *runbook) needsWayBack(b incident.BrokerRef) bool {
 }
 
 // isSick reports whether the files of that broker need more than a start.
-func (r *runbook) isSick() bool {
+func (r *facts) isSick() bool {
 	hasOfflineDir := len(r.Case.Asked.Offline) > 0
 	return r.appliesPlan() || hasOfflineDir || r.obstacles().Has(decision.Finding, decision.Refetch, decision.MetadataRefetch, decision.NewDisk)
 }
 
-func (r *runbook) showsLoss() bool {
+func (r *facts) showsLoss() bool {
 	return r.Case.Truncated > 0 || r.Case.Seen.Unclean+len(r.restart.ToSave) > 0 || len(r.Case.Events()) > 0
 }
 
 // appliesPlan reports whether a plan has to be applied. One that is only shown does not, if the start or a refetch does its work.
-func (r *runbook) appliesPlan() bool {
+func (r *facts) appliesPlan() bool {
 	isAskedFor := r.Planned.hasWork() && (r.Planned.File != "" || len(r.Planned.Flags) > 0)
 	return isAskedFor || r.obstacles().Has(decision.Repair)
 }
@@ -222,14 +222,14 @@ func (r *runbook) adviseAfterLoss(lostRecords bool) {
 	}
 }
 
-func (r *runbook) mayLackMarker() bool {
+func (r *facts) mayLackMarker() bool {
 	return slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.MayLackMarker })
 }
 
 // HasRejoined reports whether this is the verdict on a running broker whose start has truncated nothing, so that no step is left.
 func HasRejoined(s State) bool { return newRunbook(s).hasRejoined() }
 
-func (r *runbook) hasRejoined() bool {
+func (r *facts) hasRejoined() bool {
 	hasNoFault := r.Case.Class() == verdict.OK && r.Case.Status()&verdict.Incomplete == 0
 	isIntact := r.Verb == "" && hasNoFault && !r.showsLoss()
 	if !isIntact || !r.isOneDisk() || !r.isRunning(r.Case.Seen.Brokers[0]) {
@@ -239,19 +239,19 @@ func (r *runbook) hasRejoined() bool {
 	return last.Intact > 0 && last.Truncated == 0
 }
 
-func (r *runbook) isRunning(b incident.BrokerRef) bool {
+func (r *facts) isRunning(b incident.BrokerRef) bool {
 	return r.Nodes.IsProvedRunning(b) || r.Nodes.HasProcess(b)
 }
 
 // hasPlainDirectoriesOf is hasPlainDirectories, but allows the statement that this broker is down.
-func (r *runbook) hasPlainDirectoriesOf(b incident.BrokerRef) bool {
+func (r *facts) hasPlainDirectoriesOf(b incident.BrokerRef) bool {
 	other := *r
 	other.Down = lists.Without(r.Down, b.Is)
 	return other.hasPlainDirectories()
 }
 
 // planNeedsOthers reports whether the plan of this run drops records, or rests on a choice.
-func (r *runbook) planNeedsOthers() bool {
+func (r *facts) planNeedsOthers() bool {
 	return r.Planned != nil && r.appliesPlan() && len(r.Planned.Plan.Unconfirmed())+len(r.mayHaveDropped()) > 0
 }
 
@@ -303,7 +303,7 @@ func (r *runbook) repairInPlace() (ends bool) {
 }
 
 // hasNoBroker reports whether the inputs need steps that name no broker.
-func (r *runbook) hasNoBroker() bool {
+func (r *facts) hasNoBroker() bool {
 	damagedCopy := r.Metadata.LoneCopy && (r.needsPlan() || r.restart.UnrepairedCount > 0)
 	return (r.Metadata.Journal || damagedCopy) && len(r.Unfinished) == 0
 }
@@ -320,7 +320,7 @@ func (r *runbook) repairWithoutBroker() steps.List {
 }
 
 // nodes is narrate.Brokers, but does not call a dedicated controller a broker, or a lone node by its folder's name.
-func (r *runbook) nodes(list []incident.BrokerRef) string {
+func (r *facts) nodes(list []incident.BrokerRef) string {
 	if len(list) > 0 && len(ids(list)) == 0 && len(r.Case.Seen.Brokers) <= 1 {
 		return "this node"
 	}

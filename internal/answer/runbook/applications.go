@@ -34,6 +34,6 @@ func (r *runbook) needsDescription() bool {
 }
 
 // isOnlyDescription reports whether the open folder has an export without records.
-func (r *runbook) isOnlyDescription(x verdict.Export) bool {
+func (r *facts) isOnlyDescription(x verdict.Export) bool {
 	return len(x.Records) == 0 && !x.Removed && r.isInFolder(x.File) && r.Folder.ClosedOn == nil
 }

@@ -62,7 +62,7 @@ func (r *runbook) correctFinding(kinds ...decision.Obstacle) (ends bool) {
 }
 
 // addCure gives the advice on a finding its command, if the inputs are one node.
-func (r *runbook) addCure(s *steps.Step, f *finding.Finding) {
+func (r *facts) addCure(s *steps.Step, f *finding.Finding) {
 	one := &r.Metadata.OneDisk
 	lacksID := f.Code == finding.MetaPropertiesMissing || f.Code == finding.MetaPropertiesMalformed
 	switch {
@@ -118,7 +118,7 @@ func (r *runbook) adviseOnFailedStarts() (ends bool) {
 }
 
 // filesShowCause reports whether the files of a broker need a repair, or have had one.
-func (r *runbook) filesShowCause(b incident.BrokerRef) bool {
+func (r *facts) filesShowCause(b incident.BrokerRef) bool {
 	repaired := slices.Concat(r.restart.Damaged, r.repairedBefore())
 	mayBeRepaired := b.Name == "" && len(repaired) > 0
 	return slices.Contains(repaired, b) || mayBeRepaired

@@ -14,7 +14,7 @@ import (
 )
 
 // afterOutage reports whether all brokers of a partition were down, and may come back with shorter logs.
-func (r *runbook) afterOutage() bool {
+func (r *facts) afterOutage() bool {
 	endsOutage := func(p Planned) bool { return p.Plan.AfterCrash != nil || p.Plan.Rebuilt != nil }
 	planned := slices.ContainsFunc(r.Applied, endsOutage) || (r.Pending != nil && endsOutage(*r.Pending))
 	return r.Case.Extension.Needed || planned
@@ -22,7 +22,7 @@ func (r *runbook) afterOutage() bool {
 
 // firstExtension returns what the first plan after a crash has found, or nil. Only that plan has seen the logs as the
 // crash left them.
-func (r *runbook) firstExtension() *repair.AfterCrash {
+func (r *facts) firstExtension() *repair.AfterCrash {
 	for _, p := range r.plans() {
 		if p.Plan.AfterCrash != nil {
 			return p.Plan.AfterCrash
@@ -32,7 +32,7 @@ func (r *runbook) firstExtension() *repair.AfterCrash {
 }
 
 // rebuilt returns the applied plan that has rebuilt the metadata, or nil.
-func (r *runbook) rebuilt() *repair.Plan {
+func (r *facts) rebuilt() *repair.Plan {
 	for _, p := range r.Applied {
 		if p.Plan.Rebuilt != nil {
 			return p.Plan
@@ -101,7 +101,7 @@ func (r *runbook) startClients() {
 
 // pipelineAdvice names the pipelines that a crash has affected, unless kafsck-restore finds their plan and does that.
 // A pipeline whose commits are lost writes duplicates without any reset, so no other step may mention it.
-func (r *runbook) pipelineAdvice() string {
+func (r *facts) pipelineAdvice() string {
 	var groups []string
 	var hasGaps bool
 	fromMs := int64(math.MaxInt64)

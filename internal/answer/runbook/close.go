@@ -24,7 +24,7 @@ const closeTitle = "close the incident"
 var closePhase = phase{(*runbook).unblockProducers, (*runbook).refetchRunning, (*runbook).settleTornLast, always((*runbook).repeatDeletions), always((*runbook).close), (*runbook).repairRunning}
 
 // check returns the result of the closing check, or nil if this run has not made one.
-func (r *runbook) check() *closing.Result {
+func (r *facts) check() *closing.Result {
 	if r.Case.Closing == nil {
 		return nil
 	}
@@ -102,7 +102,7 @@ func gapNames(gaps []closing.Gap) string {
 }
 
 // whyNotRestored says why records are missing that the exports account for.
-func (r *runbook) whyNotRestored(gaps []closing.Gap) string {
+func (r *facts) whyNotRestored(gaps []closing.Gap) string {
 	exported := verdict.Saved{}
 	for _, x := range r.Exports {
 		exported.Merge(x.Records)
@@ -148,18 +148,18 @@ func gradeSentence(gaps []closing.Gap) string {
 }
 
 // acceptLoss returns the explicit choice to close the incident without the records of some topics.
-func (r *runbook) acceptLoss(text string, topics []string) steps.Alternative {
+func (r *facts) acceptLoss(text string, topics []string) steps.Alternative {
 	return r.alternative(text, task.Verdict, repeated("--accept-loss", topics)...)
 }
 
 // wereNeverCollected reports whether no bundle and no export has any of the gaps, so that an export could only fail.
-func (r *runbook) wereNeverCollected(gaps []closing.Gap) bool {
+func (r *facts) wereNeverCollected(gaps []closing.Gap) bool {
 	saved := r.described()
 	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) })
 }
 
 // isSaved reports whether the exports have all of the gaps, so that another one would change nothing.
-func (r *runbook) isSaved(gaps []closing.Gap) bool {
+func (r *facts) isSaved(gaps []closing.Gap) bool {
 	saved := verdict.Saved{}
 	for _, x := range r.Exports {
 		saved.Merge(x.Tried)
@@ -236,19 +236,19 @@ func (r *runbook) hasFailedToClose() bool {
 }
 
 // recordsLosses reports whether a file has to list what is in no receipt. A folder on disk does that itself.
-func (r *runbook) recordsLosses() bool {
+func (r *facts) recordsLosses() bool {
 	wasLost := r.check() != nil && !r.Folder.Closes && r.Case.Closing.Permanent.Totals().Partitions > 0
 	return !r.Folder.isOnDisk() && (wasLost || r.needsClosing())
 }
 
 // hasPermanentLoss reports whether something is lost or undetermined that no restore brings back.
-func (r *runbook) hasPermanentLoss() bool {
+func (r *facts) hasPermanentLoss() bool {
 	c := r.Case
 	return c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open() || r.restart.IsPartlyVisible
 }
 
 // needsClosing reports whether the incident ends with the closing check, even without an export of lost records.
-func (r *runbook) needsClosing() bool {
+func (r *facts) needsClosing() bool {
 	return r.hasPermanentLoss() || r.afterOutage() || len(r.restart.Dead) > 0
 }
 

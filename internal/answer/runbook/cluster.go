@@ -28,7 +28,7 @@ type Online struct {
 	MovesToOtherDisk bool
 }
 
-func (r *runbook) hasAnswer() bool { return r.Case.Asked.Survey != nil }
+func (r *facts) hasAnswer() bool { return r.Case.Asked.Survey != nil }
 
 // OfferCluster returns the line that offers to test the conditions of some steps, or "".
 func OfferCluster(list steps.List, c Commands) string {
@@ -78,7 +78,7 @@ func (r *runbook) followCluster() (ends bool) {
 }
 
 // hasOnlyCopies reports whether the start would delete lost records that no export, kept end or backup has.
-func (r *runbook) hasOnlyCopies() bool {
+func (r *facts) hasOnlyCopies() bool {
 	if !r.hasAnswer() {
 		return false
 	}
@@ -126,11 +126,11 @@ func (r *runbook) afterStartCommand() string {
 }
 
 // quickVerdictOn returns a later verdict on the same broker, with the flags that still hold then.
-func (r *runbook) quickVerdictOn(dirs []string, known ...string) string {
+func (r *facts) quickVerdictOn(dirs []string, known ...string) string {
 	return r.verdictOn(dirs, true, known...)
 }
 
-func (r *runbook) verdictOn(dirs []string, isQuick bool, known ...string) string {
+func (r *facts) verdictOn(dirs []string, isQuick bool, known ...string) string {
 	flags := lists.Without(r.Lasting, func(word string) bool { return word == "--quick" })
 	if isQuick {
 		flags = append([]string{"--quick"}, flags...)
@@ -242,7 +242,7 @@ func (r *runbook) holdStop() (ends bool) {
 }
 
 // repairsWithCluster reports whether kafsck repair takes the next steps, and asks the cluster for that.
-func (r *runbook) repairsWithCluster(b incident.BrokerRef) bool {
+func (r *facts) repairsWithCluster(b incident.BrokerRef) bool {
 	if !r.hasAnswer() || r.Planned != nil || len(r.Bundles) > 0 {
 		return false
 	}
@@ -262,6 +262,6 @@ func (r *runbook) repairWithCluster(b incident.BrokerRef) {
 }
 
 // untested returns the conditions that the operator still has to check.
-func (r *runbook) untested(conditions []decision.Condition) []decision.Condition {
+func (r *facts) untested(conditions []decision.Condition) []decision.Condition {
 	return lists.Without(conditions, func(c decision.Condition) bool { return r.judgement().Test(c).Result == starts.Holds })
 }

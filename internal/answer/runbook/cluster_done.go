@@ -5,7 +5,7 @@ import (
 )
 
 // leftOnDisk returns the lines on what a broker that is back still has from its recovery. None of them is a step.
-func (r *runbook) leftOnDisk() (lines []string) {
+func (r *facts) leftOnDisk() (lines []string) {
 	a := &r.Case.Asked
 	if !r.Case.IsDone() {
 		return nil

@@ -42,7 +42,7 @@ func (x *InPlace) Refetches() (list []repair.Refetched) {
 }
 
 // whyMovable says who has the records of a log, and what its move risks.
-func (r *runbook) whyMovable(log verdict.OwnLog) string {
+func (r *facts) whyMovable(log verdict.OwnLog) string {
 	state := r.Metadata.OneDisk.Survey.Partitions[log.Name]
 	if log.StaysInPlace {
 		return fmt.Sprintf("broker %d leads it, and the start fetches its end", state.Leader)
@@ -88,17 +88,17 @@ func (x *InPlace) WhyNotMove(newer *restorecall.Survey, logs []string) error {
 }
 
 // isPlannedRefetch reports whether the plan of this run moves a log aside.
-func (r *runbook) isPlannedRefetch(partition string) bool {
+func (r *facts) isPlannedRefetch(partition string) bool {
 	return r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Refetch && a.Partition == partition })
 }
 
 // hasMoved reports whether this run has moved a log aside.
-func (r *runbook) hasMoved(partition string) bool {
+func (r *facts) hasMoved(partition string) bool {
 	isMove := func(a repair.Action) bool { return a.Kind == repair.Refetch && a.Partition == partition && a.Carried() }
 	return r.inPlace != nil && r.inPlace.Done != nil && slices.ContainsFunc(r.Planned.Plan.Actions, isMove)
 }
 
 // leftToMove returns the logs that have to be fetched again, and that this run has not dealt with.
-func (r *runbook) leftToMove() []verdict.OwnLog {
+func (r *facts) leftToMove() []verdict.OwnLog {
 	return lists.Without(r.ownLogs(decision.Refetch), func(x verdict.OwnLog) bool { return r.hasMoved(x.Name) })
 }

@@ -71,7 +71,7 @@ func (r *runbook) withoutUncleanElections(empty []string, start func()) {
 }
 
 // alterTopics returns the command that changes a setting of some topics, or "" if there are none.
-func (r *runbook) alterTopics(topics []string, change ...string) string {
+func (r *facts) alterTopics(topics []string, change ...string) string {
 	alter := func(topic string) string {
 		return visible.Command(kafkacmd.Alter(r.restart.Release, "topics", topic, change...)...)
 	}
@@ -90,7 +90,7 @@ const throttleRate = 50 << 20
 
 // throttleRelease is the release for whose throttle the commands are written. A ZooKeeper broker's disk does not show its own,
 // and a default rate has no effect before 3.9.
-func (r *runbook) throttleRelease() broker.Version {
+func (r *facts) throttleRelease() broker.Version {
 	if r.restart.ZooKeeper && !r.ReleaseNamed && kafkacmd.DefaultThrottle.In(r.restart.Release) {
 		return broker.Version{Major: 3, Minor: 8}
 	}
@@ -98,7 +98,7 @@ func (r *runbook) throttleRelease() broker.Version {
 }
 
 // throttleCommands returns the commands for the throttle of a large refetch, and the size of that refetch.
-func (r *runbook) throttleCommands(b incident.BrokerRef) (commands []throttle.Command, bytes int64) {
+func (r *facts) throttleCommands(b incident.BrokerRef) (commands []throttle.Command, bytes int64) {
 	if !r.hasAnswer() {
 		return nil, 0
 	}

@@ -58,7 +58,7 @@ func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
 }
 
 // besideBundles returns the path of a further bundle, as a broker writes it into its copy of the folder.
-func (r *runbook) besideBundles(name string) string {
+func (r *facts) besideBundles(name string) string {
 	if !r.Folder.isOnDisk() {
 		return path.Join(r.Case.BundleFolder, name)
 	}
@@ -97,7 +97,7 @@ func (r *runbook) runOnDetail() (ends bool) {
 	return r.runAgain()
 }
 
-func (r *runbook) visits(selects func(incident.Visit) bool) (brokers []incident.BrokerRef) {
+func (r *facts) visits(selects func(incident.Visit) bool) (brokers []incident.BrokerRef) {
 	for _, v := range r.Case.Visits {
 		if selects(v) {
 			brokers = append(brokers, v.Broker)

@@ -12,7 +12,7 @@ import (
 )
 
 // hasOnlyRenamedLogs reports whether the inputs show neither the partition nor the brokers that a step would concern.
-func (r *runbook) hasOnlyRenamedLogs() bool {
+func (r *facts) hasOnlyRenamedLogs() bool {
 	seen := &r.Case.Seen
 	return r.Planned == nil && seen.UnknownIdentity > 0 && seen.UnknownIdentity == seen.Partitions
 }

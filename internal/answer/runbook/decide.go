@@ -85,7 +85,7 @@ func Decide(s State, q Question) *Answer {
 	list := stepsFor(s, q)
 	a := &Answer{Case: s.Case, Steps: list, StartWarning: StartWarning(s, list), ClusterOffer: OfferCluster(list, s.Commands)}
 	a.HasRejoined = len(list) == 0 && HasRejoined(s)
-	a.LeftOnDisk = newRunbook(s).leftOnDisk()
+	a.LeftOnDisk = newFacts(s).leftOnDisk()
 	hasFolder := s.Folder != nil && s.Case.Closing != nil
 	if hasFolder && IsOpen(list) {
 		a.Case = verdict.WithOpenSteps(s.Case)
@@ -144,7 +144,7 @@ func TrialPlan(s State) (plan *repair.Plan) {
 		plan = try(partitions)
 		return plan
 	}
-	newRunbook(s).judgement()
+	newFacts(s).judgement()
 	return plan
 }
 
@@ -165,4 +165,4 @@ func KeptStopped(list steps.List, c *verdict.Case) []incident.BrokerRef {
 }
 
 // LostFolders returns the lost+found folders that the steps for a state look into.
-func LostFolders(s State) []unnamed.Folder { return newRunbook(s).lostFound() }
+func LostFolders(s State) []unnamed.Folder { return newFacts(s).lostFound() }

@@ -11,7 +11,7 @@ import (
 // This file keeps the steps from a repair that gives up records which a missing input may have.
 
 // mayHaveDropped returns the missing brokers whose replicas may have records that a repair would drop.
-func (r *runbook) mayHaveDropped() (brokers []incident.BrokerRef) {
+func (r *facts) mayHaveDropped() (brokers []incident.BrokerRef) {
 	partitions := r.restart.Unmended
 	if r.Planned != nil {
 		partitions = nil
@@ -28,7 +28,7 @@ func (r *runbook) mayHaveDropped() (brokers []incident.BrokerRef) {
 }
 
 // repairMayDrop reports whether the repair may drop records, or the evidence that a log has lost some.
-func (r *runbook) repairMayDrop() bool {
+func (r *facts) repairMayDrop() bool {
 	if r.Planned == nil {
 		return r.restart.Plan.Damaged || len(r.restart.Forked) > 0
 	}

@@ -109,7 +109,7 @@ func ToElections(c *Commands, flags ...string) steps.Step {
 }
 
 // electsBest reports whether the operator has asked for the steps that elect the best replicas.
-func (r *runbook) electsBest() bool {
+func (r *facts) electsBest() bool {
 	return r.Elections != nil && r.Elections.Dir != "" && r.Elections.Needed()
 }
 
@@ -148,7 +148,7 @@ func (r *runbook) electBest() (ends bool) {
 }
 
 // conflictHolders returns the brokers that lose records because another broker has to start before them.
-func (r *runbook) conflictHolders() (brokers []incident.BrokerRef) {
+func (r *facts) conflictHolders() (brokers []incident.BrokerRef) {
 	for _, p := range r.Elections.plans {
 		for _, x := range p.Course().Conflicts {
 			brokers = verdict.Union(brokers, verdict.BrokerRefs(x.Wanted)...)

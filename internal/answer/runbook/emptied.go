@@ -23,7 +23,7 @@ func ForEmptyDisk(c Commands, disk starts.EmptyDisk, isFormatted bool) steps.Lis
 	s := State{Case: new(verdict.Case), Commands: c}
 	s.Folder = folderInMemory(&c)
 	s.Metadata.OneDisk.IsEmpty = true
-	r := &runbook{State: s, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Release: broker.Latest}}, judged: starts.JudgeEmptyDisk(disk)}
+	r := &runbook{facts: &facts{State: s, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Release: broker.Latest}}, judged: starts.JudgeEmptyDisk(disk)}}
 	var node incident.BrokerRef
 	if s := r.judged.Survey(); s != nil && s.Broker != restorecall.AnyStopped {
 		node = verdict.BrokerRefs(s.Broker)[0]
@@ -106,7 +106,7 @@ func lostWithDisk(partitions []string, node incident.BrokerRef) string {
 }
 
 // forOwnEmptyDisk is ForEmptyDisk for formatted directories. It returns nil for any others.
-func (r *runbook) forOwnEmptyDisk() steps.List {
+func (r *facts) forOwnEmptyDisk() steps.List {
 	x := &r.Metadata.OneDisk
 	isRunning := r.Case.Asked.IsLocked
 	if !x.IsEmpty || isRunning || r.Case.Unread+len(r.restart.Blocking) > 0 {

@@ -56,7 +56,7 @@ func onlyOnDisk(d *incident.EmptyDisk) string {
 }
 
 // withNewDisk returns those of some brokers that have a new disk.
-func (r *runbook) withNewDisk(brokers []incident.BrokerRef) []incident.BrokerRef {
+func (r *facts) withNewDisk(brokers []incident.BrokerRef) []incident.BrokerRef {
 	return lists.Filter(brokers, func(b incident.BrokerRef) bool {
 		return slices.ContainsFunc(r.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.IsNew && d.Broker == b.ID })
 	})

@@ -111,7 +111,7 @@ func (r *runbook) stopsAllBesideDead() bool {
 }
 
 // decisiveDisks returns the missing brokers that may hold the last copy of records.
-func (r *runbook) decisiveDisks() []incident.BrokerRef {
+func (r *facts) decisiveDisks() []incident.BrokerRef {
 	w := &r.Wait
 	return verdict.Union(w.Disks, slices.Concat(w.Holders, verdict.BrokerRefs(r.Case.Advice.AskFor...))...)
 }
@@ -134,7 +134,7 @@ const moreTitle = "collect more"
 const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"
 
 // lacksMetadata reports whether several stopped KRaft brokers are among the inputs, and none has a metadata log.
-func (r *runbook) lacksMetadata() bool { return r.Metadata.Absent && r.Metadata.Rebuildable }
+func (r *facts) lacksMetadata() bool { return r.Metadata.Absent && r.Metadata.Rebuildable }
 
 // addMetadata asks for the cluster metadata if the inputs lack them, or have outdated ones. It reports whether it did.
 func (r *runbook) addMetadata() bool {
@@ -160,7 +160,7 @@ func (r *runbook) addMetadata() bool {
 }
 
 // rebuild returns the ways to new metadata, if the condition holds. The first one leads through the incident's folder.
-func (r *runbook) rebuild(condition, text string) (list []steps.Alternative) {
+func (r *facts) rebuild(condition, text string) (list []steps.Alternative) {
 	if r.NewFolder != "" && len(r.plans()) == 0 {
 		list = []steps.Alternative{{Text: condition + ", keep the evidence in a folder, and take its steps:", Command: r.Again("", "--keep", r.NewFolder)}}
 		condition = "Or, without a folder"
@@ -174,7 +174,7 @@ func (r *runbook) rebuild(condition, text string) (list []steps.Alternative) {
 }
 
 // rebuildOnlyNode returns the way to new metadata for a KRaft broker without any. No file shows whether it has peers.
-func (r *runbook) rebuildOnlyNode() []steps.Alternative {
+func (r *facts) rebuildOnlyNode() []steps.Alternative {
 	if !r.Metadata.Absent || !r.Metadata.Complete {
 		return nil
 	}
@@ -209,7 +209,7 @@ func (r *runbook) copyAndRunAgain(flags ...string) (ends bool) {
 }
 
 // newInputs says where newer copies or bundles go, if no broker has started since the inputs were taken.
-func (r *runbook) newInputs() string {
+func (r *facts) newInputs() string {
 	if !r.Folder.isOnDisk() {
 		return "If the inputs are copies or bundles, replace them with new ones."
 	}
@@ -217,18 +217,18 @@ func (r *runbook) newInputs() string {
 }
 
 // newEvidence says where the inputs go that are to be compared with the present ones.
-func (r *runbook) newEvidence() string {
+func (r *facts) newEvidence() string {
 	f := r.Folder
 	readsOriginals := f.Outside && f.isOnDisk()
 	return words.If(readsOriginals, "Unless the inputs are the brokers' own directories, put", "Put") + " " + r.nextRound()
 }
 
-func (r *runbook) nextRound() string {
+func (r *facts) nextRound() string {
 	return "new bundles or copies of all nodes into a new folder, " + r.Folder.NextEvidence + "."
 }
 
 // inputsPlace says where a further input goes.
-func (r *runbook) inputsPlace() string {
+func (r *facts) inputsPlace() string {
 	if !r.Folder.isOnDisk() {
 		return ""
 	}
@@ -236,7 +236,7 @@ func (r *runbook) inputsPlace() string {
 }
 
 // predatesRepair reports whether --applied names a plan that the inputs do not show.
-func (r *runbook) predatesRepair() bool { return r.Pending != nil && r.Pending.IsStatedApplied }
+func (r *facts) predatesRepair() bool { return r.Pending != nil && r.Pending.IsStatedApplied }
 
 // awaitRepairedInputs ends the list on such inputs. It also goes on with a pending plan for the metadata, because the
 // inputs would only ask for another one.
@@ -307,7 +307,7 @@ func (r *runbook) addLateEvidence() (ends bool) {
 }
 
 // lacksServerLogs reports whether only the server logs can count some loss, and the inputs have none.
-func (r *runbook) lacksServerLogs() bool {
+func (r *facts) lacksServerLogs() bool {
 	hasRestarted := slices.ContainsFunc(r.Case.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending })
 	return (hasRestarted || r.Case.UnknownEnd) && !r.ServerLogs
 }

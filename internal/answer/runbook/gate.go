@@ -15,7 +15,7 @@ import (
 )
 
 // judgement returns all that stands in the way of a start.
-func (r *runbook) judgement() *starts.Judgement {
+func (r *facts) judgement() *starts.Judgement {
 	if r.judged != nil {
 		return r.judged
 	}
@@ -38,7 +38,7 @@ func (r *runbook) judgement() *starts.Judgement {
 	return r.judged
 }
 
-func (r *runbook) obstacles() starts.Obstacles { return r.judgement().Obstacles }
+func (r *facts) obstacles() starts.Obstacles { return r.judgement().Obstacles }
 
 // take is the gate of every start. It reports whether the disks, as they are, and the steps of a route show that the start of
 // some nodes destroys no record that is not saved.
@@ -108,7 +108,7 @@ func (r *runbook) withDecisions(list steps.List) steps.List {
 	return list
 }
 
-func (r *runbook) decide(ids []int32, route starts.Route, conditions []decision.Condition) (list []decision.Start) {
+func (r *facts) decide(ids []int32, route starts.Route, conditions []decision.Condition) (list []decision.Start) {
 	nodes := verdict.BrokerRefs(ids...)
 	if len(nodes) == 0 {
 		nodes = []incident.BrokerRef{{}}

@@ -77,7 +77,7 @@ func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog
 
 func (r *runbook) hasUnkept() bool { return len(r.unkept()) > 0 || (r.hasUnsaved() && !r.exportsLater) }
 
-func (r *runbook) mayFail() bool {
+func (r *facts) mayFail() bool {
 	return len(r.restart.Blocking) > 0 || r.Metadata.Quorum.Outage != nil || len(r.Unfinished) > 0
 }
 

@@ -36,18 +36,18 @@ type InPlace struct {
 	// Done is nil unless actions were applied.
 	Done *repair.Done
 
-	judged *starts.Judgement
+	facts *facts
 }
 
 // JudgeAgain has to follow each change of the plan's actions, of Online and of Done.
-func (x *InPlace) JudgeAgain() { x.judged = nil }
+func (x *InPlace) JudgeAgain() { x.facts = nil }
 
 func (x *InPlace) newRunbook() *runbook {
-	r := newRunbook(x.State)
-	r.inPlace = x
-	r.judged = x.judged
-	x.judged = r.judgement()
-	return r
+	if x.facts == nil {
+		x.facts = newFacts(x.State)
+		x.facts.inPlace = x
+	}
+	return &runbook{facts: x.facts, wait: x.Wait}
 }
 
 // MayChange returns whether the segments of a partition may be changed now. They may not if records have to be saved first,
@@ -72,7 +72,7 @@ func (x *InPlace) MayChange() func(partition string) bool {
 }
 
 // needOtherReplicas returns the partitions whose repair gives up records or rests on a choice, although a replica was not read.
-func (r *runbook) needOtherReplicas() (partitions []string) {
+func (r *facts) needOtherReplicas() (partitions []string) {
 	for _, a := range r.Planned.Plan.Actions {
 		hasOthers := len(r.restart.AbsentReplicas[a.Partition]) > 0 || (r.hasAnswer() && r.Case.Asked.Survey.IsLedElsewhere(a.Partition))
 		isCostly := len(a.Loses) > 0 || a.Confirm
@@ -229,7 +229,7 @@ func (x *InPlace) rebuildFirst(r *runbook) bool {
 	return true
 }
 
-func (r *runbook) blocks(code finding.Code) bool {
+func (r *facts) blocks(code finding.Code) bool {
 	return slices.ContainsFunc(r.restart.Blocking, func(f finding.Finding) bool { return f.Code == code })
 }
 

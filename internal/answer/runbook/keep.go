@@ -69,7 +69,7 @@ func (r *runbook) keepFirst() (ends bool) {
 
 // leaderLacksUnkept reports whether a leader lacks records that only a disk, a .deleted file or a bundle's node still has.
 // A reported loss can only bring the keeping forward. What has to be kept does not depend on it.
-func (r *runbook) leaderLacksUnkept() bool {
+func (r *facts) leaderLacksUnkept() bool {
 	return slices.ContainsFunc(r.unkept(), func(x incident.RecordRange) bool {
 		return x.Abandoned || slices.ContainsFunc(r.restart.ToSave, func(lost incident.RecordRange) bool {
 			return lost.Partition == x.Partition && lost.From < x.To && x.From < lost.To
@@ -78,7 +78,7 @@ func (r *runbook) leaderLacksUnkept() bool {
 }
 
 // unkept returns the records that some replica lacks, and that no bundle, no export and no copy in the folder has.
-func (r *runbook) unkept() (list []incident.RecordRange) {
+func (r *facts) unkept() (list []incident.RecordRange) {
 	safe := verdict.Saved{}
 	for _, x := range r.Exports {
 		safe.Merge(x.Records)
@@ -95,7 +95,7 @@ func (r *runbook) unkept() (list []incident.RecordRange) {
 }
 
 // isWaived reports whether the operator has chosen not to keep a range.
-func (r *runbook) isWaived(x *incident.RecordRange) bool {
+func (r *facts) isWaived(x *incident.RecordRange) bool {
 	return r.Folder.KeepLimit >= 0 && x.Bytes > r.Folder.KeepLimit
 }
 

@@ -61,7 +61,7 @@ func afterLostFound(s State, list steps.List) steps.List {
 
 func canRestore(f unnamed.Folder) bool { return f.CanRestore() }
 
-func (r *runbook) lostFound() []unnamed.Folder {
+func (r *facts) lostFound() []unnamed.Folder {
 	if r.LostFound.Find == nil {
 		return nil
 	}
@@ -77,7 +77,7 @@ func (r *runbook) lostFound() []unnamed.Folder {
 // ForLostFound returns the steps for inputs that have nothing but such folders. It puts them before those of an empty disk
 // only if no log was found.
 func ForLostFound(folders []unnamed.Folder, c Commands, forEmptyDisk steps.List) steps.List {
-	r := &runbook{State: State{Commands: c}}
+	r := &runbook{facts: &facts{State: State{Commands: c}}}
 	if slices.ContainsFunc(folders, canRestore) {
 		r.restoreNames(folders)
 		return r.list

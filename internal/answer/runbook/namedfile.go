@@ -3,7 +3,7 @@ package runbook
 import "kafsck/internal/base/steps"
 
 // hasOnlyNamedFiles reports whether the inputs are faulty segments that lie in a log directory, which can tell more.
-func (r *runbook) hasOnlyNamedFiles() bool {
+func (r *facts) hasOnlyNamedFiles() bool {
 	isRepairing := r.Verb == "repair" || len(r.plans()) > 0 || r.Planned != nil
 	hasFault := r.needsPlan() || r.restart.UnrepairedCount > 0
 	return r.Metadata.NamedIn != "" && hasFault && !isRepairing && len(r.Unfinished) == 0

@@ -30,10 +30,10 @@ func (r *runbook) openFolder(later steps.List) {
 }
 
 // givesFlags reports whether the operator has exported or planned without a folder.
-func (r *runbook) givesFlags() bool { return len(r.Exports)+len(PlanFiles(r.plans())) > 0 }
+func (r *facts) givesFlags() bool { return len(r.Exports)+len(PlanFiles(r.plans())) > 0 }
 
 // keepsRecords reports whether a folder on disk has the records in danger by the time of a start.
-func (r *runbook) keepsRecords() bool {
+func (r *facts) keepsRecords() bool {
 	getsFolder := r.NewFolder != "" && !r.givesFlags() && r.check() == nil
 	return r.Folder.isOnDisk() || getsFolder
 }

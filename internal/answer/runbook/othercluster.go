@@ -41,7 +41,7 @@ func wereCopied(partitions []string) string {
 }
 
 // ifMetadataRestored returns the way on for the other cause that leaves the same files.
-func (r *runbook) ifMetadataRestored() []steps.Alternative {
+func (r *facts) ifMetadataRestored() []steps.Alternative {
 	voters := r.Metadata.Quorum.Voters
 	if len(voters) == 0 {
 		return nil

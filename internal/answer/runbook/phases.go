@@ -45,7 +45,7 @@ func stepsOfPhase(s State) steps.List {
 
 // withPlanInForce returns a state whose Planned is the plan that the steps have to apply, or nil.
 func withPlanInForce(s State) State {
-	if s.Planned == nil && !newRunbook(s).predatesRepair() {
+	if s.Planned == nil && !newFacts(s).predatesRepair() {
 		s.Planned = s.Pending
 	}
 	if newRunbook(s).planIsOptional() {

@@ -133,7 +133,7 @@ func (r *runbook) progressFlags() []string {
 
 // onNewEvidence is like Commands.Again for the evidence from after a start. The statements on the earlier inputs no longer
 // hold then. A folder in memory is filled from the first evidence, and from the flags that last.
-func (r *runbook) onNewEvidence(paths ...string) func(verb string, extra ...string) string {
+func (r *facts) onNewEvidence(paths ...string) func(verb string, extra ...string) string {
 	if r.Folder.isOnDisk() {
 		return r.Again
 	}
@@ -187,7 +187,7 @@ func checkStep(what string, paths []string, c *repair.Continuation, stopped bool
 }
 
 // plans returns the applied plans, followed by that of this run.
-func (r *runbook) plans() []Planned {
+func (r *facts) plans() []Planned {
 	if r.Planned == nil {
 		return r.Applied
 	}
@@ -206,7 +206,7 @@ func PlanFiles(plans []Planned) (files []string) {
 
 // repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
 // if they were rebuilt, or if the controllers have no majority.
-func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
+func (r *facts) repairedBefore() (nodes []incident.BrokerRef) {
 	if r.check() != nil {
 		return nil
 	}

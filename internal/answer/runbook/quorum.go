@@ -57,7 +57,7 @@ func (r *runbook) restoreQuorum() (ends bool) {
 }
 
 // ifLogsAreElsewhere returns a caution for voters that may be intact, and only copied in part.
-func (r *runbook) ifLogsAreElsewhere(o *incident.QuorumOutage) string {
+func (r *facts) ifLogsAreElsewhere(o *incident.QuorumOutage) string {
 	if len(o.WithoutLog) == 0 {
 		return ""
 	}
@@ -86,7 +86,7 @@ func (r *runbook) askForPartitions(empty []int32) {
 	s.Instead = []steps.Alternative{r.alternative("If these are new disks, and the old ones are gone for good:", task.Verdict, r.deadWith(empty)...)}
 }
 
-func (r *runbook) deadWith(more []int32) []string {
+func (r *facts) deadWith(more []int32) []string {
 	return []string{"--dead", words.Join(lists.Distinct(slices.Concat(r.Dead, more)), ",")}
 }
 

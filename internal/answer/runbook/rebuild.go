@@ -7,7 +7,7 @@ import (
 )
 
 // rebuildWith returns the command that plans new metadata for some voters, and a sentence on its placeholder if it has one.
-func (r *runbook) rebuildWith(voters []int32) (command, placeholder string) {
+func (r *facts) rebuildWith(voters []int32) (command, placeholder string) {
 	q := &r.Metadata.Quorum
 	var values []string
 	for _, id := range voters {

@@ -101,7 +101,7 @@ func (r *runbook) electSources(list []verdict.Refetch) {
 }
 
 // stopCost says what the clients meet while a broker is down, and until it has fetched some partitions again.
-func (r *runbook) stopCost(b incident.BrokerRef, list []verdict.Refetch) (text string) {
+func (r *facts) stopCost(b incident.BrokerRef, list []verdict.Refetch) (text string) {
 	cost := r.restart.Refetches.StopCost(b)
 	if cost.Offline > 0 {
 		text = fmt.Sprintf(" While it is down, %s no leader.", words.Count(cost.Offline, "partition has", "partitions have"))

@@ -130,7 +130,7 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 }
 
 // unseenSinceRebuild returns the nodes that have a part of rebuilt metadata, and are not among the inputs.
-func (r *runbook) unseenSinceRebuild() []incident.BrokerRef {
+func (r *facts) unseenSinceRebuild() []incident.BrokerRef {
 	p := r.rebuilt()
 	if p == nil {
 		return nil

@@ -21,7 +21,7 @@ import (
 // start can truncate.
 
 // ownLogs returns the logs that an obstacle of some kind concerns.
-func (r *runbook) ownLogs(kind decision.Obstacle) []verdict.OwnLog { return r.obstacles().Logs(kind) }
+func (r *facts) ownLogs(kind decision.Obstacle) []verdict.OwnLog { return r.obstacles().Logs(kind) }
 
 func fewLogs(list []verdict.OwnLog) string { return words.Few(starts.Names(list), examples) }
 
@@ -105,7 +105,7 @@ func (r *runbook) askForOwnMetadata() {
 }
 
 // ownDirs returns the broker's log directories, or a placeholder if the inputs may be copies or only a part.
-func (r *runbook) ownDirs() []string {
+func (r *facts) ownDirs() []string {
 	if x := &r.Metadata.OneDisk; x.IsWhole() {
 		return slices.Sorted(maps.Values(x.Own))
 	}
@@ -163,7 +163,7 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 }
 
 // hasOnlyToStart reports whether the later phases would have no step but the start of one broker.
-func (r *runbook) hasOnlyToStart(b incident.BrokerRef) bool {
+func (r *facts) hasOnlyToStart(b incident.BrokerRef) bool {
 	x := r.restart
 	hasFolder := r.Folder.isOnDisk() || r.FolderExists
 	hasBegun := hasFolder || r.Case.Closing != nil || len(r.Exports)+len(r.plans()) > 0

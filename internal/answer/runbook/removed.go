@@ -36,12 +36,12 @@ func (r *runbook) keepDeleted() {
 	}
 }
 
-func (r *runbook) deletedByUsers() []verdict.TopicRemains {
+func (r *facts) deletedByUsers() []verdict.TopicRemains {
 	return slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
 }
 
 // notExported leaves out the topics that an export has, or that the operator has given up. The closing check decides about the others, once it has run.
-func (r *runbook) notExported(topics []verdict.TopicRemains) []verdict.TopicRemains {
+func (r *facts) notExported(topics []verdict.TopicRemains) []verdict.TopicRemains {
 	return slices.DeleteFunc(topics, func(t verdict.TopicRemains) bool {
 		accepted := r.Accepts != nil && r.Accepts(t.Topic)
 		return accepted || r.check() != nil || slices.ContainsFunc(r.Exports, func(x verdict.Export) bool { return slices.Contains(x.Topics, [2]string{t.Topic, t.TopicID}) })
@@ -50,7 +50,7 @@ func (r *runbook) notExported(topics []verdict.TopicRemains) []verdict.TopicRema
 
 // deletedWhileDown reports whether a topic was deleted, and a broker is down whose disk is not among the inputs. That
 // disk may be dead, and the topic must then not be created on it again.
-func (r *runbook) deletedWhileDown() bool {
+func (r *facts) deletedWhileDown() bool {
 	isAbsent := func(b incident.BrokerRef) bool { return b.Known && slices.Contains(r.Case.Seen.Absent, b.ID) }
 	return slices.ContainsFunc(r.Nodes.Stopped(), isAbsent) && len(r.deletedByUsers()) > 0
 }
@@ -74,7 +74,7 @@ func (r *runbook) saveDeleted() (ends bool) {
 }
 
 // goOnWithout returns the way on for an operator who does not want the records of some topics.
-func (r *runbook) goOnWithout(condition string, topics []verdict.TopicRemains) steps.Alternative {
+func (r *facts) goOnWithout(condition string, topics []verdict.TopicRemains) steps.Alternative {
 	var names []string
 	for _, t := range topics {
 		names = append(names, t.Topic)

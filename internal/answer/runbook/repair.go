@@ -53,14 +53,14 @@ func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 &&
 
 // needsExtension reports whether a plan has to extend the replicas. Some may stay short after such a plan, for example
 // because they have diverged, and a second one is of use only if it can add records.
-func (r *runbook) needsExtension() bool {
+func (r *facts) needsExtension() bool {
 	tried := slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil })
 	return r.Case.Extension.Needed && (!tried || r.Case.Extension.Possible)
 }
 
 // needsPlan reports whether files have to be changed before the brokers start. With all replicas at hand, that is so if a plan can
 // improve any. One disk alone has only the narrower decision.Repair, for a log that its start would misread or truncate.
-func (r *runbook) needsPlan() bool {
+func (r *facts) needsPlan() bool {
 	if p := r.Planned; p != nil {
 		return p.hasWork() || len(p.Forks) > 0
 	}
@@ -75,7 +75,7 @@ func (r *runbook) needsPlan() bool {
 // planIsOptional reports whether a plan is no reason to stop or start a broker. That is so if the plan was only
 // displayed, all its changes need confirmation, the verdict calls for none of them, and none of the affected brokers is
 // known to be down.
-func (r *runbook) planIsOptional() bool {
+func (r *facts) planIsOptional() bool {
 	p := r.Planned
 	if !p.hasWork() {
 		return false
@@ -90,12 +90,12 @@ func (r *runbook) planIsOptional() bool {
 
 // mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
 // than its leader has had no reason to stop, unless the operator has come as far as a plan.
-func (r *runbook) mayServe(b incident.BrokerRef) bool {
+func (r *facts) mayServe(b incident.BrokerRef) bool {
 	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b) && !r.Nodes.IsStopped(b)
 	return r.Nodes.SeemsToServe(b) || r.Nodes.HasProcess(b) || hasOnlyForked
 }
 
-func (r *runbook) damagedAndRunning() []incident.BrokerRef {
+func (r *facts) damagedAndRunning() []incident.BrokerRef {
 	return lists.Without(r.restart.Damaged, func(b incident.BrokerRef) bool { return !r.mayServe(b) })
 }
 
@@ -117,7 +117,7 @@ func (r *runbook) repairRunning() (ends bool) {
 }
 
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
-func (r *runbook) repaired() []incident.BrokerRef {
+func (r *facts) repaired() []incident.BrokerRef {
 	brokers := r.restart.Damaged
 	if r.Planned.hasWork() && !r.needsExtension() {
 		spared := r.spared()
@@ -130,7 +130,7 @@ func (r *runbook) repaired() []incident.BrokerRef {
 
 // spared returns the brokers that the steps leave running although the plan has actions on them. The plan was made for
 // the damage on other brokers, and an action that needs confirmation is no reason for a further outage.
-func (r *runbook) spared() []incident.BrokerRef {
+func (r *facts) spared() []incident.BrokerRef {
 	p := r.Planned
 	isForDamage := len(r.restart.Damaged) > 0 && len(p.Flags) == 0
 	needsEveryBroker := p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil
@@ -258,7 +258,7 @@ func (r *runbook) applyPlanned() {
 }
 
 // copiesFromLocked reports whether a plan takes bytes from the directory of a running broker, which apply refuses.
-func (r *runbook) copiesFromLocked(p *repair.Plan) bool {
+func (r *facts) copiesFromLocked(p *repair.Plan) bool {
 	for i := range p.Actions {
 		for _, e := range p.Actions[i].Edits {
 			for _, piece := range e.Pieces {

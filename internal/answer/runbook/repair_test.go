@@ -45,7 +45,7 @@ func TestASparedBrokerIsNotStartedAfterThePlan(t *testing.T) {
 	} {
 		p := &repair.Plan{Steps: r.stored, Roots: []repair.Root{{Broker: new(int32(1))}, {Broker: new(int32(2))}}, Actions: []repair.Action{{Root: 0}, {Root: 1, Confirm: true}}}
 		p.Continuation = &repair.Continuation{Running: r.running}
-		book := &runbook{State: State{Case: new(verdict.Case)}}
+		book := &runbook{facts: &facts{State: State{Case: new(verdict.Case)}}}
 		book.Applied = []Planned{{Plan: p}}
 		if got := ids(book.repairedBefore()); !slices.Equal(got, r.want) {
 			t.Errorf("%s: brokers %v count as stopped, want %v", name, got, r.want)

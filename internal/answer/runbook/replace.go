@@ -32,7 +32,7 @@ func (r *runbook) prepareVoters() {
 }
 
 // quorumPlan returns the last applied plan that has restored the quorum, or nil. It prefers one that names the voters.
-func (r *runbook) quorumPlan() (last *repair.Plan) {
+func (r *facts) quorumPlan() (last *repair.Plan) {
 	for _, p := range r.Applied {
 		if q := p.Plan.Quorum; q != nil && (last == nil || q.Voters() != nil) {
 			last = p.Plan
@@ -96,7 +96,7 @@ func (r *runbook) addVoter(node []incident.BrokerRef) {
 }
 
 // isRetired reports whether other controllers have taken the place of a dead one.
-func (r *runbook) isRetired(b incident.BrokerRef) bool {
+func (r *facts) isRetired(b incident.BrokerRef) bool {
 	q := &r.Metadata.Quorum
 	p := r.quorumPlan()
 	hasNewVoter := p != nil && slices.ContainsFunc(p.Roots, func(root repair.Root) bool { return root.New })

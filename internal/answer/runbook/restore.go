@@ -35,12 +35,12 @@ var restorePhase = phase{
 }
 
 // isInFolder reports whether kafsck-restore finds a plan or an export in the incident's folder, once it has been written.
-func (r *runbook) isInFolder(file string) bool {
+func (r *facts) isInFolder(file string) bool {
 	return r.Folder.isOnDisk() && (file == "" || filepath.Dir(filepath.Clean(file)) == r.Folder.Path)
 }
 
 // adoptions returns the adoptions for which kafsck-restore has not reset the groups.
-func (r *runbook) adoptions() (list []*repair.Adopted) {
+func (r *facts) adoptions() (list []*repair.Adopted) {
 	for _, p := range r.Applied {
 		if p.Plan.Adopted != nil && !p.Reset {
 			list = append(list, p.Plan.Adopted)
@@ -177,12 +177,12 @@ func (r *runbook) mayAllBeDown() bool {
 }
 
 // hasTopicsOf reports whether the inputs show that the topics of an export exist again.
-func (r *runbook) hasTopicsOf(x verdict.Export) bool {
+func (r *facts) hasTopicsOf(x verdict.Export) bool {
 	return !slices.ContainsFunc(x.Topics, func(nameAndID [2]string) bool { return !r.Metadata.HasTopic(nameAndID[0]) })
 }
 
 // restoreTopics returns the steps that send only some topics of an export, unless the inputs are older than such a restore.
-func (r *runbook) restoreTopics(file string, topics []string) steps.List {
+func (r *facts) restoreTopics(file string, topics []string) steps.List {
 	if r.check().Outdated {
 		return nil
 	}
@@ -198,7 +198,7 @@ func (r *runbook) restoreTopics(file string, topics []string) steps.List {
 
 // awaitsRestore reports whether kafsck-restore has left a plan's groups to a later run, or has yet to check the
 // cluster after a crash, and to say what that means for each application.
-func (r *runbook) awaitsRestore(p Planned) bool {
+func (r *facts) awaitsRestore(p Planned) bool {
 	after := p.Plan.AfterCrash
 	inDoubt := after != nil && slices.ContainsFunc(after.Pipelines, func(x groupreset.Pipeline) bool { return x.Doubt != nil })
 	isNext := inDoubt || (after != nil && !r.Folder.Closes)
@@ -207,7 +207,7 @@ func (r *runbook) awaitsRestore(p Planned) bool {
 
 // resetAfterRestore returns the step that resets the groups that had read the exported records, if any had. Those groups
 // are known only for the present leaders.
-func (r *runbook) resetAfterRestore(x verdict.Export, newest bool) (list steps.List) {
+func (r *facts) resetAfterRestore(x verdict.Export, newest bool) (list steps.List) {
 	readers := r.restart.Readers
 	who := "Stop the consumers of " + words.Few(readers, examples) + ", and reset " + words.Plural(len(readers), "that group", "those groups")
 	unread := x.Records != nil && !x.HasReaders

@@ -19,7 +19,7 @@ func TestTheRestoreIsRepeatedUntilTheGroupsAreReset(t *testing.T) {
 		{verdict.Export{Restored: true, HasReaders: true}, true},
 		{verdict.Export{Restored: true, HasReaders: true, Reset: true}, false},
 	} {
-		r := &runbook{State: State{Case: new(verdict.Case)}}
+		r := &runbook{facts: &facts{State: State{Case: new(verdict.Case)}}}
 		r.Again = func(verb string, _ ...string) string { return verb }
 		c.export.File = "f/lost.jsonl"
 		r.Progress = Progress{Folder: &Folder{Path: "f"}, Exports: []verdict.Export{c.export}}
@@ -36,7 +36,7 @@ func TestATopicIsCreatedUntilTheEvidenceHasIt(t *testing.T) {
 		{"It has been created again", "create 1 ; delete ; create 1 ; replica 1 e0:0..5", false},
 		{"No metadata show it", "replica 1 e0:0..5", true},
 	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) bool {
-		r := &runbook{State: State{Case: new(verdict.Case), Metadata: verdict.MetadataOf(inc.Clusters)}}
+		r := &runbook{facts: &facts{State: State{Case: new(verdict.Case), Metadata: verdict.MetadataOf(inc.Clusters)}}}
 		r.Again = func(verb string, _ ...string) string { return verb }
 		export := verdict.Export{File: "f/deleted", Removed: true, Topics: [][2]string{{inc.Refs()[0].Topic, "id"}}, Create: CreateSteps([]string{"create"})}
 		r.Progress = Progress{Folder: &Folder{Path: "f"}, Exports: []verdict.Export{export}}

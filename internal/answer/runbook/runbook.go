@@ -109,18 +109,14 @@ func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
 	return State{Case: c, Commands: commands, Metadata: verdict.MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies}
 }
 
-// runbook builds a list of steps.
+// runbook is one list of steps, while it is built.
 type runbook struct {
-	State
-	restart *verdict.Restart
-	list    steps.List
+	*facts
+	list steps.List
 	// lacksEvidence is set if the first phase has asked for inputs without ending the list.
 	lacksEvidence bool
 	// staysTorn is set if the request for better copies has been put off until the other work is done.
 	staysTorn bool
-	// inPlace is nil unless kafsck repair PATH asks.
-	inPlace *InPlace
-	judged  *starts.Judgement
 	// route is the one on which the gate has opened.
 	route starts.Route
 	// unremoved are the obstacles that a first attempt at this list has left. They keep the gate shut.
@@ -145,13 +141,7 @@ type runbook struct {
 	toStart []incident.BrokerRef
 }
 
-func newRunbook(s State) *runbook {
-	if s.Folder == nil {
-		s.Folder = folderInMemory(&s.Commands)
-	}
-	s.Nodes = s.Nodes.WithStopped(s.Case.Restart.Stopped)
-	return &runbook{State: s, restart: &s.Case.Restart, wait: s.Wait}
-}
+func newRunbook(s State) *runbook { return &runbook{facts: newFacts(s), wait: s.Wait} }
 
 // downOrRepaired returns the brokers that are down, or have to be for a repair. A dead one is left to replaceDead, even if
 // an earlier plan names it.
@@ -190,7 +180,7 @@ func (r *runbook) isIncident() bool {
 }
 
 // waitsForStart reports whether the operator has stated a broker to be down, or one is down although the steps have begun.
-func (r *runbook) waitsForStart() bool {
+func (r *facts) waitsForStart() bool {
 	hasBegun := len(r.Exports) > 0 || r.Folder.IsStillDown
 	isDown := len(r.Down) > 0 || (len(r.Nodes.Stopped()) > 0 && hasBegun)
 	return isDown && r.Folder.ClosedOn == nil

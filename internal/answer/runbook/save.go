@@ -18,7 +18,7 @@ import (
 
 // unsaved returns the brokers that hold lost records which no export has and no repair restores, and the number of those
 // records.
-func (r *runbook) unsaved() (holders []incident.BrokerRef, records int64) {
+func (r *facts) unsaved() (holders []incident.BrokerRef, records int64) {
 	for _, x := range r.unsavedRanges() {
 		holders = verdict.Union(holders, x.Holders...)
 		records += x.Records
@@ -27,7 +27,7 @@ func (r *runbook) unsaved() (holders []incident.BrokerRef, records int64) {
 }
 
 // unsavedRanges returns those records. Each range counts only the ones that no export has.
-func (r *runbook) unsavedRanges() (list []incident.RecordRange) {
+func (r *facts) unsavedRanges() (list []incident.RecordRange) {
 	saved := r.exported()
 	written := r.written()
 	futile := r.futileExports()
@@ -47,7 +47,7 @@ func (r *runbook) unsavedRanges() (list []incident.RecordRange) {
 }
 
 // unsavedCommits returns the first offsets of the transactions that a plan has proved to be committed, but has left open.
-func (r *runbook) unsavedCommits(saved verdict.Saved) (list []incident.RecordRange) {
+func (r *facts) unsavedCommits(saved verdict.Saved) (list []incident.RecordRange) {
 	for _, t := range OpenTransactions(r.Applied) {
 		first := incident.RecordRange{Partition: fmt.Sprint(t.Topic, "-", t.Partition), From: t.First, To: t.First + 1}
 		lacking := true
@@ -64,7 +64,7 @@ func (r *runbook) unsavedCommits(saved verdict.Saved) (list []incident.RecordRan
 }
 
 // hasUnsaved reports whether lost records still have to be exported.
-func (r *runbook) hasUnsaved() bool {
+func (r *facts) hasUnsaved() bool {
 	holders, _ := r.unsaved()
 	return len(holders) > 0
 }
@@ -118,7 +118,7 @@ func (r *runbook) save() (ends bool) {
 }
 
 // savesOnlyHanging reports whether the only records to save are in the logs, in committed transactions that hang.
-func (r *runbook) savesOnlyHanging() bool {
+func (r *facts) savesOnlyHanging() bool {
 	committed := lists.Filter(r.restart.Hanging, func(h verdict.Hanging) bool { return h.Committed })
 	return len(committed) > 0 && len(committed) == len(r.restart.ToSave) && len(r.Exports) == 0
 }
@@ -172,7 +172,7 @@ func (p Planned) NeedsItsExport() bool {
 
 // wantedTopics returns the topics of an export that still have missing records. isReduced is set if the operator has given
 // up those of another one before its restore.
-func (r *runbook) wantedTopics(x verdict.Export) (topics []string, isReduced bool) {
+func (r *facts) wantedTopics(x verdict.Export) (topics []string, isReduced bool) {
 	c := r.check()
 	if c == nil || x.Restored {
 		return nil, false

@@ -42,7 +42,7 @@ func TestEachToolGetsTheClientPropertiesWhereItTakesThem(t *testing.T) {
 
 // Otherwise the controller writes its own min.insync.replicas for all brokers.
 func TestEligibleLeadersAreTurnedOnOnlyAfterTheMinimumIsSet(t *testing.T) {
-	r := &runbook{State: State{Case: &verdict.Case{}}, list: steps.List{{Kind: steps.Start}}}
+	r := &runbook{facts: &facts{State: State{Case: &verdict.Case{}}}, list: steps.List{{Kind: steps.Start}}}
 	r.Applied = []Planned{{Plan: &repair.Plan{Kafka: "4.4", Rebuilt: &repair.Rebuilt{}}}}
 	r.startClients()
 	first, second, _ := strings.Cut(r.list[len(r.list)-1].Command, " && ")
@@ -72,7 +72,7 @@ func afterPowerCut(partitions int, planFile string) *runbook {
 		after.Transactions = append(after.Transactions, repair.CrashTxn{Topic: "t", Partition: i, ProducerID: 7, ProducerEpoch: 3, EndedBy: repair.ByOperator})
 		after.Resets = append(after.Resets, repair.GroupReset{Group: fmt.Sprint("g", i%200), Topic: "t", Partition: i})
 	}
-	r := &runbook{State: State{Case: &verdict.Case{}}}
+	r := &runbook{facts: &facts{State: State{Case: &verdict.Case{}}}}
 	r.restart = &r.Case.Restart
 	r.restart.Release = broker.Latest
 	r.Out = func(name string) string { return name }

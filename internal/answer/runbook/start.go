@@ -68,7 +68,7 @@ func (r *runbook) stopEarlyStarts() (ends bool) {
 	return r.copyAndRunAgain("--down", words.Join(ids(early), ","))
 }
 
-func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }
+func (r *facts) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }
 
 const inSync = "wait until no partition is under-replicated"
 
@@ -110,7 +110,7 @@ func (r *runbook) observeStart() {
 }
 
 // orderMatters reports whether a stopped broker has to wait for others, even if nothing else is wrong.
-func (r *runbook) orderMatters() bool {
+func (r *facts) orderMatters() bool {
 	_, later, _ := r.restart.StartOrder()
 	return len(later) > 0
 }
@@ -164,9 +164,9 @@ func (r *runbook) startInOrder() {
 }
 
 // forcesElections reports whether some partition gets a leader only by an unclean election, whoever starts.
-func (r *runbook) forcesElections() bool { return r.restart.NeedsUnclean }
+func (r *facts) forcesElections() bool { return r.restart.NeedsUnclean }
 
-func (r *runbook) forcedElectionText() string {
+func (r *facts) forcedElectionText() string {
 	return "Force an unclean election for " + namesOf(r.restart.Elections) + ", and repeat it until every partition has a leader. " +
 		"Kafka takes the first running replica. The others truncate what that one lacks, and records that are on none of these disks are lost for good."
 }

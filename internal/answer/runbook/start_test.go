@@ -23,7 +23,7 @@ func TestASeparateControllerStartsFirstAfterAnOutage(t *testing.T) {
 		{[]int32{1, 2}, []int32{1, 2}, "Start brokers 1 and 2"},
 		{[]int32{1}, []int32{9}, "Start broker 1"},
 	} {
-		r := &runbook{State: State{Case: new(verdict.Case)}, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Voters: c.voters}}, toStart: verdict.BrokerRefs(c.down...), route: starts.AllDisks}
+		r := &runbook{facts: &facts{State: State{Case: new(verdict.Case)}, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Voters: c.voters}}}, toStart: verdict.BrokerRefs(c.down...), route: starts.AllDisks}
 		r.Case.Seen.Brokers = verdict.BrokerRefs(1, 2)
 		r.startInOrder()
 		if !strings.HasPrefix(r.list[0].Text, c.want) {

@@ -63,7 +63,7 @@ func ExportAttempt(exports []verdict.Export) attempts.Attempt {
 	return attempts.Attempt{Kind: steps.Save, Subject: fmt.Sprint(useful)}
 }
 
-func (r *runbook) exportHadNoEffect() bool { return r.Attempts.HadNoEffect(ExportAttempt(r.Exports)) }
+func (r *facts) exportHadNoEffect() bool { return r.Attempts.HadNoEffect(ExportAttempt(r.Exports)) }
 
 // endOnFutileExport ends the list if the export of this run has added nothing to the earlier ones, although records are
 // still unsaved. Another one would do the same.
@@ -90,7 +90,7 @@ func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
 }
 
 // whyNotExported gives the cause that the export of this run has found.
-func (r *runbook) whyNotExported() string {
+func (r *facts) whyNotExported() string {
 	switch {
 	case len(r.Uncollected) > 0:
 		return "A bundle lists them without holding them, which happens if its broker has started since."
@@ -106,24 +106,24 @@ func (r *runbook) onceRenewed(text string) steps.Alternative {
 }
 
 // isGivenUp reports whether the operator has given up lost records that no export can read.
-func (r *runbook) isGivenUp(x incident.RecordRange) bool {
+func (r *facts) isGivenUp(x incident.RecordRange) bool {
 	return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) && r.exportHadNoEffect()
 }
 
 func stopOf(b incident.BrokerRef) attempts.Attempt { return attempts.Stop(b.ID) }
 
 // worthStopping leaves out the brokers whose stops have had no effect.
-func (r *runbook) worthStopping(brokers []incident.BrokerRef) []incident.BrokerRef {
+func (r *facts) worthStopping(brokers []incident.BrokerRef) []incident.BrokerRef {
 	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Attempts.HadNoEffect(stopOf(b)) })
 }
 
 // wasRefused reports whether a broker has been stopped for a plan that then had no repair for it.
-func (r *runbook) wasRefused(b incident.BrokerRef) bool {
+func (r *facts) wasRefused(b incident.BrokerRef) bool {
 	return r.Attempts.HadNoEffect(attempts.RefusedRepair(b.ID))
 }
 
 // worthRepairing is worthStopping for the brokers with damaged files.
-func (r *runbook) worthRepairing(brokers []incident.BrokerRef) []incident.BrokerRef {
+func (r *facts) worthRepairing(brokers []incident.BrokerRef) []incident.BrokerRef {
 	return lists.Without(r.worthStopping(brokers), r.wasRefused)
 }
 

@@ -65,7 +65,7 @@ func (r *runbook) askWhetherCrashed() {
 const ifClusterIsDown = "Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:"
 
 // offerOutage returns the choice to go on with all brokers stopped, unless they are.
-func (r *runbook) offerOutage(text string) []steps.Alternative {
+func (r *facts) offerOutage(text string) []steps.Alternative {
 	if r.Stopped {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (r *runbook) settleTorn() (ends bool) {
 }
 
 // roundsSinceProgress counts the rounds of evidence since the last export, stop or repair.
-func (r *runbook) roundsSinceProgress() (rounds int) {
+func (r *facts) roundsSinceProgress() (rounds int) {
 	for _, a := range slices.Backward(r.Attempts) {
 		if a == attempts.NewEvidence {
 			rounds++

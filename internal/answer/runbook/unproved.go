@@ -56,7 +56,7 @@ func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
 }
 
 // isExportable reports whether the closing check has found those records in some evidence, from which the export reads them.
-func (r *runbook) isExportable(x *incident.RecordRange) bool {
+func (r *facts) isExportable(x *incident.RecordRange) bool {
 	return r.check() != nil && slices.ContainsFunc(r.check().Unsaved, func(g closing.Gap) bool {
 		isSameLog := g.Partition.Name == x.Partition && g.Partition.TopicID == x.TopicID
 		covers := g.From <= x.From && x.To <= g.To
@@ -65,7 +65,7 @@ func (r *runbook) isExportable(x *incident.RecordRange) bool {
 }
 
 // uncollectedRanges returns those of the closing check that a visit can still fetch, also if collect --tails would not.
-func (r *runbook) uncollectedRanges() []closing.Uncollected {
+func (r *facts) uncollectedRanges() []closing.Uncollected {
 	if r.check() == nil || r.Folder.FromEarlier || r.Attempts.HadNoEffect(attempts.Supplement) {
 		return nil
 	}

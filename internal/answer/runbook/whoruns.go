@@ -49,7 +49,7 @@ func (r *runbook) askWhoRuns() (ends bool) {
 }
 
 // ifDown returns the commands with which the operator says that brokers of an unknown state were down.
-func (r *runbook) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
+func (r *facts) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
 	some := steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")}
 	if len(unsure) == 1 {
 		some = r.alternative("If it was down while another broker ran:", task.Verdict, "--down", unsure[0].Name)

@@ -30,7 +30,7 @@ func TestLayout(t *testing.T) {
 			for _, line := range storedEpochsIn(tree, p, f) {
 				t.Error(line)
 			}
-			for _, line := range decisionsIn(tree, p, f) {
+			for _, line := range slices.Concat(decisionsIn(tree, p, f), writesToFactsIn(tree, p, f)) {
 				t.Error(line)
 			}
 			for _, err := range invalidRegexpsIn(tree, p, f) {
