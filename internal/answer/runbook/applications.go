@@ -32,8 +32,3 @@ func (r *runbook) needsDescription() bool {
 	isLaterFault := hasPassed && len(r.Exports) <= len(r.Before)
 	return isLaterFault || !r.progress().describesLoss()
 }
-
-// isOnlyDescription reports whether the open folder has an export without records.
-func (r *facts) isOnlyDescription(x verdict.Export) bool {
-	return len(x.Records) == 0 && !x.Removed && r.isInFolder(x.File) && r.Folder.ClosedOn == nil
-}

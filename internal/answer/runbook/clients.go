@@ -13,34 +13,6 @@ import (
 	"kafsck/repair"
 )
 
-// afterOutage reports whether all brokers of a partition were down, and may come back with shorter logs.
-func (r *facts) afterOutage() bool {
-	endsOutage := func(p Planned) bool { return p.Plan.AfterCrash != nil || p.Plan.Rebuilt != nil }
-	planned := slices.ContainsFunc(r.Applied, endsOutage) || (r.Pending != nil && endsOutage(*r.Pending))
-	return r.Case.Extension.Needed || planned
-}
-
-// firstExtension returns what the first plan after a crash has found, or nil. Only that plan has seen the logs as the
-// crash left them.
-func (r *facts) firstExtension() *repair.AfterCrash {
-	for _, p := range r.plans() {
-		if p.Plan.AfterCrash != nil {
-			return p.Plan.AfterCrash
-		}
-	}
-	return nil
-}
-
-// rebuilt returns the applied plan that has rebuilt the metadata, or nil.
-func (r *facts) rebuilt() *repair.Plan {
-	for _, p := range r.Applied {
-		if p.Plan.Rebuilt != nil {
-			return p.Plan
-		}
-	}
-	return nil
-}
-
 // resetGroups adds the steps that reset the groups that had read permanently lost records, unless a plan lists them.
 func (r *runbook) resetGroups() {
 	const goOn = "Run the resets that this prints, if any, and then go on with this list."

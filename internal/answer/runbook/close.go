@@ -23,14 +23,6 @@ const closeTitle = "close the incident"
 // closePhase ends when the closing check has accounted for every record of all earlier evidence.
 var closePhase = phase{(*runbook).unblockProducers, (*runbook).refetchRunning, (*runbook).settleTornLast, always((*runbook).repeatDeletions), always((*runbook).close), (*runbook).repairRunning}
 
-// check returns the result of the closing check, or nil if this run has not made one.
-func (r *facts) check() *closing.Result {
-	if r.Case.Closing == nil {
-		return nil
-	}
-	return r.Case.Closing.Check
-}
-
 // recoverMissing ends the list with the step that saves what the closing check has missed, unless an earlier step may
 // still bring it back.
 func (r *runbook) recoverMissing() (ends bool) {
@@ -152,23 +144,6 @@ func (r *facts) acceptLoss(text string, topics []string) steps.Alternative {
 	return r.alternative(text, task.Verdict, repeated("--accept-loss", topics)...)
 }
 
-// wereNeverCollected reports whether no bundle and no export has any of the gaps, so that an export could only fail.
-func (r *facts) wereNeverCollected(gaps []closing.Gap) bool {
-	saved := r.described()
-	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return g.HasRecords() || isIn(saved, &g) })
-}
-
-// isSaved reports whether the exports have all of the gaps, so that another one would change nothing.
-func (r *facts) isSaved(gaps []closing.Gap) bool {
-	saved := verdict.Saved{}
-	for _, x := range r.Exports {
-		saved.Merge(x.Tried)
-		saved.Merge(x.Damaged)
-		saved.Merge(x.NoCopy)
-	}
-	return !slices.ContainsFunc(gaps, func(g closing.Gap) bool { return !isIn(saved, &g) })
-}
-
 // close adds the steps that compare new copies with the first evidence, and that record the permanent losses, so that
 // later runs report only new ones.
 func (r *runbook) close() {
@@ -233,23 +208,6 @@ func (r *runbook) hasFailedToClose() bool {
 		return !isNotice
 	}
 	return r.Folder.Closes && r.Case.Class() > verdict.Warning && !slices.ContainsFunc(r.list, changesSomething)
-}
-
-// recordsLosses reports whether a file has to list what is in no receipt. A folder on disk does that itself.
-func (r *facts) recordsLosses() bool {
-	wasLost := r.check() != nil && !r.Folder.Closes && r.Case.Closing.Permanent.Totals().Partitions > 0
-	return !r.Folder.isOnDisk() && (wasLost || r.needsClosing())
-}
-
-// hasPermanentLoss reports whether something is lost or undetermined that no restore brings back.
-func (r *facts) hasPermanentLoss() bool {
-	c := r.Case
-	return c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open() || r.restart.IsPartlyVisible
-}
-
-// needsClosing reports whether the incident ends with the closing check, even without an export of lost records.
-func (r *facts) needsClosing() bool {
-	return r.hasPermanentLoss() || r.afterOutage() || len(r.restart.Dead) > 0
 }
 
 // addClosingCheck adds the check on the inputs of again. A folder in memory needs the receipts and losses as flags.

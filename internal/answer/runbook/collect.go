@@ -97,15 +97,6 @@ func (r *runbook) runOnDetail() (ends bool) {
 	return r.runAgain()
 }
 
-func (r *facts) visits(selects func(incident.Visit) bool) (brokers []incident.BrokerRef) {
-	for _, v := range r.Case.Visits {
-		if selects(v) {
-			brokers = append(brokers, v.Broker)
-		}
-	}
-	return brokers
-}
-
 // collectRecords ends the list with collectTails if an export needs records that the bundles lack. A folder keeps one
 // copy of each record of the holders anyway.
 func (r *runbook) collectRecords(holders []incident.BrokerRef) (ends bool) {

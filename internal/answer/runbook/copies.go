@@ -11,12 +11,6 @@ import (
 	"kafsck/logdir"
 )
 
-// hasOnlyRenamedLogs reports whether the inputs show neither the partition nor the brokers that a step would concern.
-func (r *facts) hasOnlyRenamedLogs() bool {
-	seen := &r.Case.Seen
-	return r.Planned == nil && seen.UnknownIdentity > 0 && seen.UnknownIdentity == seen.Partitions
-}
-
 // nameCopies returns the steps for logs without Kafka's names. One of them never supplies a repair or a restore of another.
 func (r *runbook) nameCopies() steps.List {
 	c := r.Case

@@ -108,11 +108,6 @@ func ToElections(c *Commands, flags ...string) steps.Step {
 	return steps.Step{Kind: steps.Elect, Brokers: []int32{}, Title: "choose the leaders", Text: "Get the steps that elect the best replicas.", Command: ElectionsCommand(c, flags...), Continues: true}
 }
 
-// electsBest reports whether the operator has asked for the steps that elect the best replicas.
-func (r *facts) electsBest() bool {
-	return r.Elections != nil && r.Elections.Dir != "" && r.Elections.Needed()
-}
-
 // electBest adds the steps that elect the best replicas. They replace the ordinary start.
 func (r *runbook) electBest() (ends bool) {
 	e := r.Elections
@@ -145,16 +140,6 @@ func (r *runbook) electBest() (ends bool) {
 		r.addStart(rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
 	}
 	return false
-}
-
-// conflictHolders returns the brokers that lose records because another broker has to start before them.
-func (r *facts) conflictHolders() (brokers []incident.BrokerRef) {
-	for _, p := range r.Elections.plans {
-		for _, x := range p.Course().Conflicts {
-			brokers = verdict.Union(brokers, verdict.BrokerRefs(x.Wanted)...)
-		}
-	}
-	return brokers
 }
 
 // followCourse adds the settings, stops, starts and elections of one cluster.

@@ -55,13 +55,6 @@ func onlyOnDisk(d *incident.EmptyDisk) string {
 	return ""
 }
 
-// withNewDisk returns those of some brokers that have a new disk.
-func (r *facts) withNewDisk(brokers []incident.BrokerRef) []incident.BrokerRef {
-	return lists.Filter(brokers, func(b incident.BrokerRef) bool {
-		return slices.ContainsFunc(r.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.IsNew && d.Broker == b.ID })
-	})
-}
-
 // startingLast returns the brokers that must not be elected, and those with a new disk unless the others need their votes.
 func (r *runbook) startingLast() []incident.BrokerRef {
 	_, later, _ := r.restart.StartOrder()

@@ -110,12 +110,6 @@ func (r *runbook) stopsAllBesideDead() bool {
 	return len(r.restart.Dead) > 0 && wasMisjudged && !slices.ContainsFunc(brokers, r.staysUp)
 }
 
-// decisiveDisks returns the missing brokers that may hold the last copy of records.
-func (r *facts) decisiveDisks() []incident.BrokerRef {
-	w := &r.Wait
-	return verdict.Union(w.Disks, slices.Concat(w.Holders, verdict.BrokerRefs(r.Case.Advice.AskFor...))...)
-}
-
 // addDisks asks for the disks of the given nodes. The step has no command, because a reader who pasted one with
 // --dead would give up a disk that may be intact.
 func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
@@ -132,9 +126,6 @@ func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
 const moreTitle = "collect more"
 
 const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"
-
-// lacksMetadata reports whether several stopped KRaft brokers are among the inputs, and none has a metadata log.
-func (r *facts) lacksMetadata() bool { return r.Metadata.Absent && r.Metadata.Rebuildable }
 
 // addMetadata asks for the cluster metadata if the inputs lack them, or have outdated ones. It reports whether it did.
 func (r *runbook) addMetadata() bool {
@@ -235,9 +226,6 @@ func (r *facts) inputsPlace() string {
 	return " The inputs are in " + r.Folder.Evidence + ", and newer ones of all nodes go into " + r.Folder.NextEvidence + "."
 }
 
-// predatesRepair reports whether --applied names a plan that the inputs do not show.
-func (r *facts) predatesRepair() bool { return r.Pending != nil && r.Pending.IsStatedApplied }
-
 // awaitRepairedInputs ends the list on such inputs. It also goes on with a pending plan for the metadata, because the
 // inputs would only ask for another one.
 func (r *runbook) awaitRepairedInputs() (ends bool) {
@@ -304,12 +292,6 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		s.Optional = true
 	}
 	return false
-}
-
-// lacksServerLogs reports whether only the server logs can count some loss, and the inputs have none.
-func (r *facts) lacksServerLogs() bool {
-	hasRestarted := slices.ContainsFunc(r.Case.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending })
-	return (hasRestarted || r.Case.UnknownEnd) && !r.ServerLogs
 }
 
 // AfterCollect returns the steps to follow after collecting one node's bundle. needsZooKeeper is set if the cluster

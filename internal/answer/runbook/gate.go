@@ -6,39 +6,12 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/starts"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
 )
-
-// judgement returns all that stands in the way of a start.
-func (r *facts) judgement() *starts.Judgement {
-	if r.judged != nil {
-		return r.judged
-	}
-	f := starts.Facts{Case: r.Case, Metadata: &r.Metadata, IsOneDisk: r.isOneDisk(), IsFiltered: r.Unfiltered != "", LacksPartitions: r.LacksPartitions,
-		HasUnreadPaths: len(r.UnreadPaths) > 0, IsDenied: r.IsDenied, Dead: r.Dead}
-	f.HasUnsaved = r.hasOnlyCopies()
-	f.HasUnkept = len(r.unkept()) > 0
-	f.HasUnexported = r.hasUnsaved()
-	f.LacksDecisiveDisk = len(r.decisiveDisks()) > 0
-	f.UnseenSinceRebuild = r.unseenSinceRebuild()
-	f.Retired = ids(lists.Filter(verdict.BrokerRefs(r.restart.Dead...), r.isRetired))
-	f.Kept = r.Online.Kept
-	f.MovesToOtherDisk = r.Online.MovesToOtherDisk
-	if r.Planned != nil {
-		f.Plan = starts.NewPlan(r.Planned.Plan, r.inPlace != nil && r.inPlace.Done != nil)
-	} else if r.ownRoute() != starts.NoRoute {
-		f.TryPlan = r.TryPlan
-	}
-	r.judged = new(starts.Judge(f))
-	return r.judged
-}
-
-func (r *facts) obstacles() starts.Obstacles { return r.judgement().Obstacles }
 
 // take is the gate of every start. It reports whether the disks, as they are, and the steps of a route show that the start of
 // some nodes destroys no record that is not saved.
@@ -104,17 +77,6 @@ func (r *runbook) withDecisions(list steps.List) steps.List {
 		if s.Kind == steps.KeepStopped && (len(waiting) > 0 || len(s.Brokers)+len(started) == 0) {
 			s.Decisions = r.decide(waiting, starts.NoRoute, nil)
 		}
-	}
-	return list
-}
-
-func (r *facts) decide(ids []int32, route starts.Route, conditions []decision.Condition) (list []decision.Start) {
-	nodes := verdict.BrokerRefs(ids...)
-	if len(nodes) == 0 {
-		nodes = []incident.BrokerRef{{}}
-	}
-	for _, node := range nodes {
-		list = append(list, r.judgement().Decide(node, route, conditions))
 	}
 	return list
 }

@@ -77,10 +77,6 @@ func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog
 
 func (r *runbook) hasUnkept() bool { return len(r.unkept()) > 0 || (r.hasUnsaved() && !r.exportsLater) }
 
-func (r *facts) mayFail() bool {
-	return len(r.restart.Blocking) > 0 || r.Metadata.Quorum.Outage != nil || len(r.Unfinished) > 0
-}
-
 // Hold returns the warnings against a start, with what the brokers wait for and what a start before that would cost.
 // remaining are the steps that are still to be taken. It adds nothing once those have a start.
 func Hold(warnings, remaining steps.List) steps.List {

@@ -71,18 +71,6 @@ func (x *InPlace) MayChange() func(partition string) bool {
 	}
 }
 
-// needOtherReplicas returns the partitions whose repair gives up records or rests on a choice, although a replica was not read.
-func (r *facts) needOtherReplicas() (partitions []string) {
-	for _, a := range r.Planned.Plan.Actions {
-		hasOthers := len(r.restart.AbsentReplicas[a.Partition]) > 0 || (r.hasAnswer() && r.Case.Asked.Survey.IsLedElsewhere(a.Partition))
-		isCostly := len(a.Loses) > 0 || a.Confirm
-		if hasOthers && isCostly && !r.Planned.Plan.TakesFromLeader(a.Partition) {
-			partitions = append(partitions, a.Partition)
-		}
-	}
-	return partitions
-}
-
 // Needless returns the actions that will not be carried out, and the partitions whose records are fetched instead. It also
 // leaves out a new leader-epoch-checkpoint that would hide the removal of the oldest segments.
 func (x *InPlace) Needless() (ids, fetched []string) {
@@ -227,10 +215,6 @@ func (x *InPlace) rebuildFirst(r *runbook) bool {
 	s.Command = command
 	s.Continues = true
 	return true
-}
-
-func (r *facts) blocks(code finding.Code) bool {
-	return slices.ContainsFunc(r.restart.Blocking, func(f finding.Finding) bool { return f.Code == code })
 }
 
 // startOwn adds what follows the repair of a single node, and reports whether the inputs are such a node.

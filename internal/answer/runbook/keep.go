@@ -67,38 +67,6 @@ func (r *runbook) keepFirst() (ends bool) {
 	return ends
 }
 
-// leaderLacksUnkept reports whether a leader lacks records that only a disk, a .deleted file or a bundle's node still has.
-// A reported loss can only bring the keeping forward. What has to be kept does not depend on it.
-func (r *facts) leaderLacksUnkept() bool {
-	return slices.ContainsFunc(r.unkept(), func(x incident.RecordRange) bool {
-		return x.Abandoned || slices.ContainsFunc(r.restart.ToSave, func(lost incident.RecordRange) bool {
-			return lost.Partition == x.Partition && lost.From < x.To && x.From < lost.To
-		})
-	})
-}
-
-// unkept returns the records that some replica lacks, and that no bundle, no export and no copy in the folder has.
-func (r *facts) unkept() (list []incident.RecordRange) {
-	safe := verdict.Saved{}
-	for _, x := range r.Exports {
-		safe.Merge(x.Records)
-		safe.Merge(x.HeldBack)
-	}
-	safe.Merge(r.Folder.Kept)
-	for _, x := range r.restart.Unkept {
-		inFolder := !r.Folder.Outside && !x.InBundle
-		if !inFolder && !r.isWaived(&x) && safe.Lacks(&x) > 0 {
-			list = append(list, x)
-		}
-	}
-	return list
-}
-
-// isWaived reports whether the operator has chosen not to keep a range.
-func (r *facts) isWaived(x *incident.RecordRange) bool {
-	return r.Folder.KeepLimit >= 0 && x.Bytes > r.Folder.KeepLimit
-}
-
 func holdersOf(list []incident.RecordRange) (brokers []incident.BrokerRef) {
 	for _, x := range list {
 		brokers = verdict.Union(brokers, x.Holders...)

@@ -61,19 +61,6 @@ func afterLostFound(s State, list steps.List) steps.List {
 
 func canRestore(f unnamed.Folder) bool { return f.CanRestore() }
 
-func (r *facts) lostFound() []unnamed.Folder {
-	if r.LostFound.Find == nil {
-		return nil
-	}
-	short := map[string][]string{}
-	for _, l := range r.restart.OwnLogs {
-		if l.AtStart != incident.FindsIntact {
-			lists.AppendAt(short, l.Broker.Name, l.Name)
-		}
-	}
-	return r.LostFound.Find(short, r.Case.Missing().Partitions > 0)
-}
-
 // ForLostFound returns the steps for inputs that have nothing but such folders. It puts them before those of an empty disk
 // only if no log was found.
 func ForLostFound(folders []unnamed.Folder, c Commands, forEmptyDisk steps.List) steps.List {

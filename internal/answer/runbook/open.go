@@ -29,15 +29,6 @@ func (r *runbook) openFolder(later steps.List) {
 	}
 }
 
-// givesFlags reports whether the operator has exported or planned without a folder.
-func (r *facts) givesFlags() bool { return len(r.Exports)+len(PlanFiles(r.plans())) > 0 }
-
-// keepsRecords reports whether a folder on disk has the records in danger by the time of a start.
-func (r *facts) keepsRecords() bool {
-	getsFolder := r.NewFolder != "" && !r.givesFlags() && r.check() == nil
-	return r.Folder.isOnDisk() || getsFolder
-}
-
 func (r *runbook) addOpening(unkept []incident.RecordRange) {
 	text := "Keep the evidence in a folder for this incident."
 	if r.FolderExists {

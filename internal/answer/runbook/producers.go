@@ -1,9 +1,6 @@
 package runbook
 
 import (
-	"slices"
-
-	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
@@ -11,18 +8,6 @@ import (
 )
 
 const unblockTitle = "unblock the producers"
-
-// mayExpireIDs reports whether a plan can unblock the transactional ids. If one has tried, a second one would do no more.
-func (r *facts) mayExpireIDs() bool {
-	isTried := slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil && len(p.Plan.AfterCrash.StaleIDs) > 0 })
-	return len(r.restart.Blocked) > 0 && !r.restart.CannotExpire && !isTried
-}
-
-// expiresIDs reports whether that plan is due. It needs the coordinators stopped.
-func (r *facts) expiresIDs() bool {
-	mayRun := func(b incident.BrokerRef) bool { return !r.Nodes.IsStopped(b) && !r.isDead(b.ID) }
-	return r.mayExpireIDs() && !slices.ContainsFunc(r.restart.Coordinators, mayRun)
-}
 
 // unblockProducers ends the list with the two ways on for a producer whose markers the partitions reject. They come after
 // the restore, which needs the brokers that one of them stops.

@@ -186,14 +186,6 @@ func checkStep(what string, paths []string, c *repair.Continuation, stopped bool
 	return s
 }
 
-// plans returns the applied plans, followed by that of this run.
-func (r *facts) plans() []Planned {
-	if r.Planned == nil {
-		return r.Applied
-	}
-	return append(slices.Clip(r.Applied), *r.Planned)
-}
-
 // PlanFiles returns the files of the plans that have one.
 func PlanFiles(plans []Planned) (files []string) {
 	for _, p := range plans {
@@ -202,27 +194,6 @@ func PlanFiles(plans []Planned) (files []string) {
 		}
 	}
 	return files
-}
-
-// repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
-// if they were rebuilt, or if the controllers have no majority.
-func (r *facts) repairedBefore() (nodes []incident.BrokerRef) {
-	if r.check() != nil {
-		return nil
-	}
-	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.Nodes.SeemsToServe)
-	for _, x := range r.Case.Disks.Full {
-		if x.Freed {
-			nodes = verdict.Union(nodes, verdict.BrokerNamed(x.Broker)...)
-		}
-	}
-	for _, p := range r.Applied {
-		nodes = verdict.Union(nodes, stoppedFor(p.Plan)...)
-		if p.Plan.Rebuilt != nil {
-			nodes = verdict.Union(nodes, nodesOf(p.Plan)...)
-		}
-	}
-	return slices.DeleteFunc(nodes, r.Nodes.IsProvedRunning) // the steps may have skipped the actions on a running broker
 }
 
 // stoppedFor returns the brokers that the steps of a plan have stopped. Those steps do not start a broker that they spare.

@@ -86,10 +86,6 @@ func (r *runbook) askForPartitions(empty []int32) {
 	s.Instead = []steps.Alternative{r.alternative("If these are new disks, and the old ones are gone for good:", task.Verdict, r.deadWith(empty)...)}
 }
 
-func (r *facts) deadWith(more []int32) []string {
-	return []string{"--dead", words.Join(lists.Distinct(slices.Concat(r.Dead, more)), ",")}
-}
-
 // formatVoters adds the steps that give dead voters the directories into which a plan can restore the metadata.
 func (r *runbook) formatVoters(o *incident.QuorumOutage) {
 	dead := verdict.BrokerRefs(o.Dead...)

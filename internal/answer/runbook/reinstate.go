@@ -9,9 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
@@ -127,18 +125,6 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 		}
 	}
 	return nodes
-}
-
-// unseenSinceRebuild returns the nodes that have a part of rebuilt metadata, and are not among the inputs.
-func (r *facts) unseenSinceRebuild() []incident.BrokerRef {
-	p := r.rebuilt()
-	if p == nil {
-		return nil
-	}
-	return lists.Filter(changedBy(p), func(b incident.BrokerRef) bool {
-		hasRow := slices.ContainsFunc(r.Nodes, func(n nodes.Node) bool { return n.Broker == b })
-		return !hasRow || slices.Contains(r.Case.Seen.Absent, b.ID)
-	})
 }
 
 // addRebuiltNodes asks for those nodes. A controller whose patch was skipped has no directory to collect, so its absence

@@ -36,25 +36,6 @@ func (r *runbook) keepDeleted() {
 	}
 }
 
-func (r *facts) deletedByUsers() []verdict.TopicRemains {
-	return slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
-}
-
-// notExported leaves out the topics that an export has, or that the operator has given up. The closing check decides about the others, once it has run.
-func (r *facts) notExported(topics []verdict.TopicRemains) []verdict.TopicRemains {
-	return slices.DeleteFunc(topics, func(t verdict.TopicRemains) bool {
-		accepted := r.Accepts != nil && r.Accepts(t.Topic)
-		return accepted || r.check() != nil || slices.ContainsFunc(r.Exports, func(x verdict.Export) bool { return slices.Contains(x.Topics, [2]string{t.Topic, t.TopicID}) })
-	})
-}
-
-// deletedWhileDown reports whether a topic was deleted, and a broker is down whose disk is not among the inputs. That
-// disk may be dead, and the topic must then not be created on it again.
-func (r *facts) deletedWhileDown() bool {
-	isAbsent := func(b incident.BrokerRef) bool { return b.Known && slices.Contains(r.Case.Seen.Absent, b.ID) }
-	return slices.ContainsFunc(r.Nodes.Stopped(), isAbsent) && len(r.deletedByUsers()) > 0
-}
-
 // saveDeleted adds the step that exports deleted topics, whose files a broker removes when it runs or starts. A deletion
 // is usually deliberate, and the closing check would miss the records unless the operator says so.
 func (r *runbook) saveDeleted() (ends bool) {

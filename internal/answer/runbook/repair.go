@@ -51,54 +51,6 @@ type Planned struct {
 
 func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 && !p.Needless }
 
-// needsExtension reports whether a plan has to extend the replicas. Some may stay short after such a plan, for example
-// because they have diverged, and a second one is of use only if it can add records.
-func (r *facts) needsExtension() bool {
-	tried := slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil })
-	return r.Case.Extension.Needed && (!tried || r.Case.Extension.Possible)
-}
-
-// needsPlan reports whether files have to be changed before the brokers start. With all replicas at hand, that is so if a plan can
-// improve any. One disk alone has only the narrower decision.Repair, for a log that its start would misread or truncate.
-func (r *facts) needsPlan() bool {
-	if p := r.Planned; p != nil {
-		return p.hasWork() || len(p.Forks) > 0
-	}
-	if r.needsExtension() || r.expiresIDs() {
-		return true
-	}
-	// If only running brokers are damaged, the restore comes first, and repairRunning then stops one at a time.
-	onlyRunningAreDamaged := len(r.restart.Damaged) > 0 && len(r.repaired()) == 0
-	return r.restart.Plan.Planned && !onlyRunningAreDamaged
-}
-
-// planIsOptional reports whether a plan is no reason to stop or start a broker. That is so if the plan was only
-// displayed, all its changes need confirmation, the verdict calls for none of them, and none of the affected brokers is
-// known to be down.
-func (r *facts) planIsOptional() bool {
-	p := r.Planned
-	if !p.hasWork() {
-		return false
-	}
-	isOnlyDisplayed := p.File == "" && len(p.Flags) == 0
-	isCalledFor := len(p.Forks) > 0 || r.needsExtension() || r.restart.Plan.Planned || r.expiresIDs()
-	if !isOnlyDisplayed || isCalledFor {
-		return false
-	}
-	return len(p.Plan.Unconfirmed()) == len(p.Plan.Actions) && !slices.ContainsFunc(changedBy(p.Plan), r.Nodes.IsStopped)
-}
-
-// mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
-// than its leader has had no reason to stop, unless the operator has come as far as a plan.
-func (r *facts) mayServe(b incident.BrokerRef) bool {
-	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b) && !r.Nodes.IsStopped(b)
-	return r.Nodes.SeemsToServe(b) || r.Nodes.HasProcess(b) || hasOnlyForked
-}
-
-func (r *facts) damagedAndRunning() []incident.BrokerRef {
-	return lists.Without(r.restart.Damaged, func(b incident.BrokerRef) bool { return !r.mayServe(b) })
-}
-
 // repairRunning adds the steps that lead to the repair of one running broker. They come last, because the other steps
 // need that broker, and they name only one so that the partitions keep their other replicas.
 func (r *runbook) repairRunning() (ends bool) {
@@ -114,36 +66,6 @@ func (r *runbook) repairRunning() (ends bool) {
 		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
 	r.offerStopped(s)
 	return r.copyAndRunAgain(Progress{Down: ids(brokers[:1])}.Flags()...) // its files do not always show that it has stopped
-}
-
-// repaired returns the stopped brokers whose files a plan changes, apart from extensions.
-func (r *facts) repaired() []incident.BrokerRef {
-	brokers := r.restart.Damaged
-	if r.Planned.hasWork() && !r.needsExtension() {
-		spared := r.spared()
-		brokers = slices.DeleteFunc(changedBy(r.Planned.Plan), func(b incident.BrokerRef) bool { return slices.Contains(spared, b) })
-	} else if r.Planned != nil {
-		brokers = nil
-	}
-	return lists.Without(brokers, r.mayServe)
-}
-
-// spared returns the brokers that the steps leave running although the plan has actions on them. The plan was made for
-// the damage on other brokers, and an action that needs confirmation is no reason for a further outage.
-func (r *facts) spared() []incident.BrokerRef {
-	p := r.Planned
-	isForDamage := len(r.restart.Damaged) > 0 && len(p.Flags) == 0
-	needsEveryBroker := p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil
-	if !isForDamage || needsEveryBroker {
-		return nil
-	}
-	needed := slices.Concat(r.Nodes.Stopped(), r.restart.Damaged, brokersOf(p.Plan, (*repair.Action).Carried))
-	changed := changedBy(p.Plan)
-	spared := lists.Without(changed, func(b incident.BrokerRef) bool { return slices.Contains(needed, b) })
-	if len(spared) == len(changed) {
-		return nil
-	}
-	return spared
 }
 
 // changedBy returns the brokers on which a plan has actions.
@@ -255,20 +177,6 @@ func (r *runbook) applyPlanned() {
 		r.list = append(r.list, r.applyStep())
 		r.list = append(r.list, CheckAfter(p.Plan)...)
 	}
-}
-
-// copiesFromLocked reports whether a plan takes bytes from the directory of a running broker, which apply refuses.
-func (r *facts) copiesFromLocked(p *repair.Plan) bool {
-	for i := range p.Actions {
-		for _, e := range p.Actions[i].Edits {
-			for _, piece := range e.Pieces {
-				if id := p.Roots[piece.Root].Broker; id != nil && slices.Contains(ids(r.Nodes.Locked()), *id) {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }
 
 // forksToChoose returns the followers that Kafka would leave diverged, if nothing else is left to repair. A plan never

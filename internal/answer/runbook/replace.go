@@ -31,16 +31,6 @@ func (r *runbook) prepareVoters() {
 	}
 }
 
-// quorumPlan returns the last applied plan that has restored the quorum, or nil. It prefers one that names the voters.
-func (r *facts) quorumPlan() (last *repair.Plan) {
-	for _, p := range r.Applied {
-		if q := p.Plan.Quorum; q != nil && (last == nil || q.Voters() != nil) {
-			last = p.Plan
-		}
-	}
-	return last
-}
-
 // checkVoters returns the step that makes the configurations fit the new voters, if there are any.
 func checkVoters(q *repair.Quorum) (list steps.List) {
 	var servers []string
@@ -93,15 +83,6 @@ func (r *runbook) addVoter(node []incident.BrokerRef) {
 	s := r.add(steps.Manual, "add the voters", node, "On %s, make it a voter again. Its server.properties must also have any client settings that the brokers require.", r.nodes(node))
 	s.Command = visible.Command(kafkacmd.AddController()...)
 	s.OnBroker = true
-}
-
-// isRetired reports whether other controllers have taken the place of a dead one.
-func (r *facts) isRetired(b incident.BrokerRef) bool {
-	q := &r.Metadata.Quorum
-	p := r.quorumPlan()
-	hasNewVoter := p != nil && slices.ContainsFunc(p.Roots, func(root repair.Root) bool { return root.New })
-	hasSuccessors := len(q.Voters) >= enoughVoters || hasNewVoter
-	return hasSuccessors && slices.Contains(q.Removed, b.ID) && slices.Contains(r.Metadata.AbsentControllers, b)
 }
 
 // addFormat adds the step that prepares a new disk for a dead node.

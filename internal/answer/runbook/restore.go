@@ -1,18 +1,15 @@
 package runbook
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
 )
 
 const (
@@ -32,21 +29,6 @@ var restorePhase = phase{
 	always((*runbook).startClients),
 	always((*runbook).finishAdoptions),
 	always(func(r *runbook) { r.list = append(r.list, r.undo...) }),
-}
-
-// isInFolder reports whether kafsck-restore finds a plan or an export in the incident's folder, once it has been written.
-func (r *facts) isInFolder(file string) bool {
-	return r.Folder.isOnDisk() && (file == "" || filepath.Dir(filepath.Clean(file)) == r.Folder.Path)
-}
-
-// adoptions returns the adoptions for which kafsck-restore has not reset the groups.
-func (r *facts) adoptions() (list []*repair.Adopted) {
-	for _, p := range r.Applied {
-		if p.Plan.Adopted != nil && !p.Reset {
-			list = append(list, p.Plan.Adopted)
-		}
-	}
-	return list
 }
 
 // kafkaSteps returns Kafka's own commands for the aborts and the planned resets, and apart from them the steps that
@@ -176,11 +158,6 @@ func (r *runbook) mayAllBeDown() bool {
 	return isFirstEvidence && len(r.toStart) == 0 && !slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.SeemsToServe)
 }
 
-// hasTopicsOf reports whether the inputs show that the topics of an export exist again.
-func (r *facts) hasTopicsOf(x verdict.Export) bool {
-	return !slices.ContainsFunc(x.Topics, func(nameAndID [2]string) bool { return !r.Metadata.HasTopic(nameAndID[0]) })
-}
-
 // restoreTopics returns the steps that send only some topics of an export, unless the inputs are older than such a restore.
 func (r *facts) restoreTopics(file string, topics []string) steps.List {
 	if r.check().Outdated {
@@ -194,15 +171,6 @@ func (r *facts) restoreTopics(file string, topics []string) steps.List {
 	}
 	list[1].Text = "Stop the applications that it has named. Then send the records that were not given up. They get new offsets."
 	return list
-}
-
-// awaitsRestore reports whether kafsck-restore has left a plan's groups to a later run, or has yet to check the
-// cluster after a crash, and to say what that means for each application.
-func (r *facts) awaitsRestore(p Planned) bool {
-	after := p.Plan.AfterCrash
-	inDoubt := after != nil && slices.ContainsFunc(after.Pipelines, func(x groupreset.Pipeline) bool { return x.Doubt != nil })
-	isNext := inDoubt || (after != nil && !r.Folder.Closes)
-	return r.isInFolder(p.File) && !p.Reset && (p.Restored || isNext)
 }
 
 // resetAfterRestore returns the step that resets the groups that had read the exported records, if any had. Those groups

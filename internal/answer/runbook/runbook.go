@@ -179,13 +179,6 @@ func (r *runbook) isIncident() bool {
 	return hasFault || hasBegun || hasWork
 }
 
-// waitsForStart reports whether the operator has stated a broker to be down, or one is down although the steps have begun.
-func (r *facts) waitsForStart() bool {
-	hasBegun := len(r.Exports) > 0 || r.Folder.IsStillDown
-	isDown := len(r.Down) > 0 || (len(r.Nodes.Stopped()) > 0 && hasBegun)
-	return isDown && r.Folder.ClosedOn == nil
-}
-
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	var last []verdict.OwnLog

@@ -1,73 +1,16 @@
 package runbook
 
 import (
-	"fmt"
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
-
-// unsaved returns the brokers that hold lost records which no export has and no repair restores, and the number of those
-// records.
-func (r *facts) unsaved() (holders []incident.BrokerRef, records int64) {
-	for _, x := range r.unsavedRanges() {
-		holders = verdict.Union(holders, x.Holders...)
-		records += x.Records
-	}
-	return holders, records
-}
-
-// unsavedRanges returns those records. Each range counts only the ones that no export has.
-func (r *facts) unsavedRanges() (list []incident.RecordRange) {
-	saved := r.exported()
-	written := r.written()
-	futile := r.futileExports()
-	for _, x := range r.restart.ToSave {
-		lacking := saved.Lacks(&x)
-		if x.Intact && !futile.haveTried(x.Partition) { // an earlier export may have had damaged copies
-			lacking = written.Lacks(&x)
-		}
-		// The records of Kafka's own topics are never sent again, so they are no reason for a second export.
-		isWanted := !x.Internal || len(r.Exports) == 0
-		if lacking > 0 && isWanted {
-			x.Records = min(lacking, x.Records)
-			list = append(list, x)
-		}
-	}
-	return slices.DeleteFunc(append(list, r.unsavedCommits(saved)...), r.isGivenUp)
-}
-
-// unsavedCommits returns the first offsets of the transactions that a plan has proved to be committed, but has left open.
-func (r *facts) unsavedCommits(saved verdict.Saved) (list []incident.RecordRange) {
-	for _, t := range OpenTransactions(r.Applied) {
-		first := incident.RecordRange{Partition: fmt.Sprint(t.Topic, "-", t.Partition), From: t.First, To: t.First + 1}
-		lacking := true
-		for first.TopicID = range saved[first.Partition] {
-			lacking = lacking && saved.Lacks(&first) > 0
-		}
-		if lacking && r.check() == nil && hasCommitted([]repair.CrashTxn{t}) {
-			first.Records = max(t.Records, 1)
-			first.Holders = r.restart.Stopped // also if they have been started since
-			list = append(list, first)
-		}
-	}
-	return list
-}
-
-// hasUnsaved reports whether lost records still have to be exported.
-func (r *facts) hasUnsaved() bool {
-	holders, _ := r.unsaved()
-	return len(holders) > 0
-}
 
 // save adds a step that exports the records that a start would delete and no repair would restore. If the folder
 // keeps them, it leaves that to saveAfterStart.
@@ -117,12 +60,6 @@ func (r *runbook) save() (ends bool) {
 	return false
 }
 
-// savesOnlyHanging reports whether the only records to save are in the logs, in committed transactions that hang.
-func (r *facts) savesOnlyHanging() bool {
-	committed := lists.Filter(r.restart.Hanging, func(h verdict.Hanging) bool { return h.Committed })
-	return len(committed) > 0 && len(committed) == len(r.restart.ToSave) && len(r.Exports) == 0
-}
-
 func (r *runbook) addExport(holders []incident.BrokerRef, text string) *steps.Step {
 	r.newExport = r.Out(lostFile)
 	s := r.add(steps.Save, saveTitle, holders, "%s", text)
@@ -168,23 +105,4 @@ func (r *runbook) restores() bool {
 // NeedsItsExport reports whether the plan truncates records that only the export made before it has.
 func (p Planned) NeedsItsExport() bool {
 	return p.Plan.Saved != "" && slices.ContainsFunc(p.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Truncate })
-}
-
-// wantedTopics returns the topics of an export that still have missing records. isReduced is set if the operator has given
-// up those of another one before its restore.
-func (r *facts) wantedTopics(x verdict.Export) (topics []string, isReduced bool) {
-	c := r.check()
-	if c == nil || x.Restored {
-		return nil, false
-	}
-	missing := c.Topics()
-	for partition := range x.Records {
-		topic := parse.Topic(partition)
-		if _, lacks := missing[topic]; lacks {
-			topics = append(topics, topic)
-		} else if c.FatesByTopic[topic][closing.Accepted] > 0 {
-			isReduced = true
-		}
-	}
-	return lists.Distinct(topics), isReduced
 }

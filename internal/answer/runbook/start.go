@@ -68,8 +68,6 @@ func (r *runbook) stopEarlyStarts() (ends bool) {
 	return r.copyAndRunAgain("--down", words.Join(ids(early), ","))
 }
 
-func (r *facts) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }
-
 const inSync = "wait until no partition is under-replicated"
 
 // start adds the steps that start the stopped brokers, and then the brokers with new disks.
@@ -107,12 +105,6 @@ func (r *runbook) observeStart() {
 	s.Command = r.verdictOnNextEvidence()
 	s.Continues = true
 	s.Task = verdictTask()
-}
-
-// orderMatters reports whether a stopped broker has to wait for others, even if nothing else is wrong.
-func (r *facts) orderMatters() bool {
-	_, later, _ := r.restart.StartOrder()
-	return len(later) > 0
 }
 
 func (r *runbook) startInOrder() {
@@ -162,9 +154,6 @@ func (r *runbook) startInOrder() {
 		r.startOnDisks(later, goal, "%s %s%s.", words.If(followsOthers, "Only then start", "Start"), narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
 	}
 }
-
-// forcesElections reports whether some partition gets a leader only by an unclean election, whoever starts.
-func (r *facts) forcesElections() bool { return r.restart.NeedsUnclean }
 
 func (r *facts) forcedElectionText() string {
 	return "Force an unclean election for " + namesOf(r.restart.Elections) + ", and repeat it until every partition has a leader. " +

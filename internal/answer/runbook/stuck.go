@@ -63,8 +63,6 @@ func ExportAttempt(exports []verdict.Export) attempts.Attempt {
 	return attempts.Attempt{Kind: steps.Save, Subject: fmt.Sprint(useful)}
 }
 
-func (r *facts) exportHadNoEffect() bool { return r.Attempts.HadNoEffect(ExportAttempt(r.Exports)) }
-
 // endOnFutileExport ends the list if the export of this run has added nothing to the earlier ones, although records are
 // still unsaved. Another one would do the same.
 func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
@@ -105,27 +103,7 @@ func (r *runbook) onceRenewed(text string) steps.Alternative {
 	return steps.Alternative{Text: text + " " + r.newInputs() + " Then run:", Command: r.goOn(""), Task: &task.Run{Verb: task.Verdict, Anew: true}}
 }
 
-// isGivenUp reports whether the operator has given up lost records that no export can read.
-func (r *facts) isGivenUp(x incident.RecordRange) bool {
-	return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) && r.exportHadNoEffect()
-}
-
 func stopOf(b incident.BrokerRef) attempts.Attempt { return attempts.Stop(b.ID) }
-
-// worthStopping leaves out the brokers whose stops have had no effect.
-func (r *facts) worthStopping(brokers []incident.BrokerRef) []incident.BrokerRef {
-	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Attempts.HadNoEffect(stopOf(b)) })
-}
-
-// wasRefused reports whether a broker has been stopped for a plan that then had no repair for it.
-func (r *facts) wasRefused(b incident.BrokerRef) bool {
-	return r.Attempts.HadNoEffect(attempts.RefusedRepair(b.ID))
-}
-
-// worthRepairing is worthStopping for the brokers with damaged files.
-func (r *facts) worthRepairing(brokers []incident.BrokerRef) []incident.BrokerRef {
-	return lists.Without(r.worthStopping(brokers), r.wasRefused)
-}
 
 // endOnFutileStops ends the list if each of the running brokers that need a repair has been stopped in vain. A further
 // stop would have the same result.

@@ -97,18 +97,6 @@ func (r *runbook) settleTorn() (ends bool) {
 	return false
 }
 
-// roundsSinceProgress counts the rounds of evidence since the last export, stop or repair.
-func (r *facts) roundsSinceProgress() (rounds int) {
-	for _, a := range slices.Backward(r.Attempts) {
-		if a == attempts.NewEvidence {
-			rounds++
-		} else if a != attempts.Supplement {
-			break
-		}
-	}
-	return rounds
-}
-
 // settleTornLast ends the list with the steps that addNewerCopies has put off, unless newer copies follow anyway.
 func (r *runbook) settleTornLast() (ends bool) {
 	if !r.staysTorn || r.list.Has(steps.Save, steps.Start, steps.Restore) {

@@ -5,7 +5,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/attempts"
-	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
@@ -53,23 +52,6 @@ func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
 		}
 	}
 	return r.visits(func(v incident.Visit) bool { return v.Records && slices.Contains(holders, v.Broker) })
-}
-
-// isExportable reports whether the closing check has found those records in some evidence, from which the export reads them.
-func (r *facts) isExportable(x *incident.RecordRange) bool {
-	return r.check() != nil && slices.ContainsFunc(r.check().Unsaved, func(g closing.Gap) bool {
-		isSameLog := g.Partition.Name == x.Partition && g.Partition.TopicID == x.TopicID
-		covers := g.From <= x.From && x.To <= g.To
-		return isSameLog && covers && slices.Contains(x.Epochs, g.Epoch)
-	})
-}
-
-// uncollectedRanges returns those of the closing check that a visit can still fetch, also if collect --tails would not.
-func (r *facts) uncollectedRanges() []closing.Uncollected {
-	if r.check() == nil || r.Folder.FromEarlier || r.Attempts.HadNoEffect(attempts.Supplement) {
-		return nil
-	}
-	return lists.Without(r.check().Uncollected, func(x closing.Uncollected) bool { return x.Anew })
 }
 
 func (r *runbook) collectsUnproved() bool {
