@@ -14,6 +14,9 @@ import (
 
 const askingHabit = "asking"
 
+// withoutRead is the word for an operator who may not read the topics, so that a damaged log is moved aside.
+const withoutRead = "without-read"
+
 // A line of a script that begins with one of these words has an event that happens when a step first starts that broker.
 const (
 	beforeStart = "before-start"
@@ -36,10 +39,10 @@ func withAskingOperator(script []string) []string {
 
 func (o *operator) ownBroker() int { return o.given.Brokers[0] }
 
-// followAsking takes the subject "[ID] [repair]". With that word, the first verdict on a stopped broker is only judged, and
+// followAsking takes the subject "[ID] [without-read] [repair]". With the last word, the first verdict on a stopped broker is only judged, and
 // the steps begin at the repair.
 func (o *operator) followAsking() error {
-	named, isRepairFirst := strings.CutSuffix(o.subject, "repair")
+	named, isRepairFirst := strings.CutSuffix(strings.Replace(o.subject, withoutRead, "", 1), "repair")
 	inputs := o.chooseBroker(strings.TrimSpace(named)) + " --bootstrap-server " + address
 	if err := o.w.installStandIn(); err != nil {
 		return err

@@ -52,13 +52,20 @@ type askingHistory struct {
 	restart string
 	// allowsUnclean is the setting of the damaged topics.
 	allowsUnclean bool
+	// mayRead is set if the operator gets the leader's batches. Otherwise the damaged logs are moved aside.
+	mayRead bool
 }
 
 func askingMembers() (all []member) {
 	for _, l := range askingLayouts {
 		for _, elr := range []bool{true, false} {
 			add := func(f fault, topic string, logs int, restart string, allowsUnclean bool) {
-				all = append(all, askingHistory{shortHistory{l, elr, topic, course{f}, askingHabit}, logs, restart, allowsUnclean})
+				h := askingHistory{shortHistory{l, elr, topic, course{f}, askingHabit}, logs, restart, allowsUnclean, logs == 0}
+				all = append(all, h)
+				if logs > 0 && !allowsUnclean {
+					h.mayRead = true
+					all = append(all, h)
+				}
 			}
 			for _, d := range damagedLogs {
 				topic, logs := d.topic, d.logs
@@ -89,6 +96,9 @@ func (h askingHistory) String() string {
 	}
 	if h.allowsUnclean {
 		name += "-unclean"
+	}
+	if h.logs > 0 && h.mayRead {
+		name += "-patched"
 	}
 	return name + "-" + h.restart
 }
@@ -125,6 +135,10 @@ func (h askingHistory) trial(numbers uint64) *trial {
 	filler := strings.NewReplacer("DAMAGE", strings.Join(damage, "; "), "SECOND", strings.Split(replicas, ",")[1])
 	h.addAll(a, filler.Replace(strings.Join(events, "; ")), replicas)
 	a.add("faults 1")
-	a.add("operator", askingHabit, replicas[:1], a.maybe(60, "repair"))
+	rights := withoutRead
+	if h.mayRead {
+		rights = ""
+	}
+	a.add("operator", askingHabit, replicas[:1], rights, a.maybe(60, "repair"))
 	return &trial{name: h.String(), script: a.script}
 }

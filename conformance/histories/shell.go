@@ -96,7 +96,7 @@ func (o *operator) kafsck(args ...string) (historytest.Output, error) {
 		return historytest.Output{}, err
 	}
 	if o.habit.asks {
-		if err := o.writeSurvey(); err != nil {
+		if err := o.writeSurvey(args[0] == "repair", strings.Contains(o.subject, withoutRead)); err != nil {
 			return historytest.Output{}, err
 		}
 	}

@@ -69,13 +69,18 @@ func (w *worker) runBesideStandIn(c historytest.Command) (historytest.Output, er
 
 func (c *cluster) survey(result any) error { return c.w.askKafka(request{Verb: "survey"}, result) }
 
-// writeSurvey gives the stand-in the present state of the cluster.
-func (c *cluster) writeSurvey() error {
-	var survey json.RawMessage
+// writeSurvey gives the stand-in the present state of the cluster. Only a repair gets batches, unless its user may not read.
+func (c *cluster) writeSurvey(isRepair, deniesRead bool) error {
+	var survey, responses json.RawMessage
 	if err := c.survey(&survey); err != nil {
 		return err
 	}
-	text, err := json.Marshal(map[string]any{"Version": c.w.version, "Address": address, "Survey": survey})
+	if isRepair && !deniesRead {
+		if err := c.w.askKafka(request{Verb: "responses"}, &responses); err != nil {
+			return err
+		}
+	}
+	text, err := json.Marshal(map[string]any{"Version": c.w.version, "Address": address, "Survey": survey, "Responses": responses, "DeniesRead": deniesRead})
 	if err != nil {
 		return err
 	}

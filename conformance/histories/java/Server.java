@@ -41,6 +41,7 @@ public final class Server {
             case "write" -> cluster.writeFiles();
             case "truth" -> cluster.truth.report();
             case "survey" -> Survey.of(cluster);
+            case "responses" -> Responses.of(cluster);
             case "read" -> Consumer.read(cluster, cluster.leader(request.topic));
             case "resend" -> cluster.producers.resend(request.topic, request.records);
             case "truncation" -> Divergence.afterStart(Path.of(request.dir), request.leader, request.follower);

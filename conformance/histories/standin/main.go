@@ -20,6 +20,9 @@ import (
 type state struct {
 	Version, Address string
 	Survey           restorecall.Survey
+	// Responses has those of each leader, as BROKER:PARTITION.
+	Responses  map[string][]response
+	DeniesRead bool
 }
 
 func main() {
@@ -37,6 +40,8 @@ func run(args []string) error {
 	case slices.Contains(args, "--version"):
 		fmt.Println("kafsck-restore", s.Version)
 		return nil
+	case slices.Equal(args, []string{"--" + restorecall.Flag, restorecall.WantBatches, "--bootstrap-server", s.Address}):
+		return sendBatches(&s)
 	case !slices.Equal(args, []string{"--" + restorecall.Flag, restorecall.WantSurvey, "--bootstrap-server", s.Address}):
 		return fmt.Errorf("the stand-in does not take the arguments %q", args)
 	case !slices.ContainsFunc(s.Survey.Brokers, s.Survey.IsUp):
