@@ -131,8 +131,7 @@ type stretch struct {
 	suspect *hole // the suspectEpoch hole that it belongs to, or nil
 }
 
-// Repair plans the repair of a log that has at least one segment.
-func Repair(in Input) *Result {
+func newEditor(in Input) *editor {
 	log := in.Copy.Log
 	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*incident.Copy{},
 		target:     splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
@@ -144,6 +143,12 @@ func Repair(in Input) *Result {
 	if len(s.lostValues) == 0 { // ranges that a quick read skipped stay unread, unless the repair extends into them
 		s.log.TrustUnreadBelow = in.CutAt
 	}
+	return s
+}
+
+// Repair plans the repair of a log that has at least one segment.
+func Repair(in Input) *Result {
+	s := newEditor(in)
 	if s.scan(); s.TooDamaged || s.Err() != nil {
 		return &s.Result
 	}

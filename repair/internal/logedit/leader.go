@@ -29,12 +29,7 @@ type Restoration struct {
 // NewRestoration finds the holes of a log. The cause is "" if batches may fill them all. It ignores in.Others.
 func NewRestoration(in Input) (*Restoration, plan.Cause) {
 	in.Others = nil
-	log := in.Copy.Log
-	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*incident.Copy{},
-		target:   splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
-		orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
-	s.log = placement.Open(in.Reader, log, nil)
-	s.log.TrustUnreadBelow = in.CutAt
+	s := newEditor(in)
 	s.scan()
 	r := &Restoration{editor: s}
 	if s.TooDamaged || s.gapsLeft {
