@@ -194,6 +194,26 @@ func TestPatchBeginsAtTheLeadersLogStart(t *testing.T) {
 	b.expect("verdict", 0, "^OK", "Start broker")
 }
 
+// Nothing on the disk shows that this log begins too late.
+func TestPatchOfOldestSegmentWithoutAnyTrace(t *testing.T) {
+	for _, hasMetadata := range []bool{true, false} {
+		b := newLedBroker(t, killedBroker)
+		b.Partitions["orders-1"].Log.Retention = &restorecall.Retention{Bytes: -1}
+		allOf(removingAll("orders-1/*00000.*"), removing("orders-1/leader-epoch-checkpoint", 0))(t, b.dir)
+		metadata, away := filepath.Join(b.dir, "__cluster_metadata-0"), filepath.Join(t.TempDir(), "away")
+		if !hasMetadata {
+			must(t, os.Rename(metadata, away))
+		}
+		if _, text := b.run("repair --yes"); !strings.Contains(text, "offsets 0–133") || strings.Contains(text, "Start broker") != hasMetadata {
+			t.Error(text)
+		}
+		if !hasMetadata {
+			must(t, os.Rename(away, metadata))
+		}
+		b.requireOldBytes("00000.index", "00000.timeindex")
+	}
+}
+
 func TestRepairMovesALogThatNoBatchesRepair(t *testing.T) {
 	flip := editing("orders-0/*.log", 1, withFlippedBit)
 	refusing := func(outcomes ...restorecall.Outcome) func(*ledBroker) {
