@@ -201,7 +201,7 @@ def leader_changes_during_fetch(t: Trial) -> None:
     segments(t.log)[1].unlink()
     folder = t.desk / "bin"
     folder.mkdir()
-    t.operator.kafsck = shutil.copy(t.kafsck, folder)
+    t.operator.kafsck = str(shutil.copy(Path(t.kafsck), folder))
     standin = folder / "kafsck-restore"
     standin.write_text(PAUSING.format(folder=shlex.quote(str(folder)), program=shlex.quote(str(Path(t.kafsck).with_name("kafsck-restore")))))
     standin.chmod(0o755)
