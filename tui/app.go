@@ -37,7 +37,7 @@ type app struct {
 	overlay *overlay // shown on top of the screen
 	copying bool     // y was pressed and the next letter is awaited
 	notice  notice
-	history []string // command lines so far
+	history [ui.Keys + 1][]string // the lines entered so far
 
 	crashed  *ui.Crash
 	quitting bool
@@ -205,7 +205,8 @@ func (a *app) dispatch(b ui.Binding) {
 		a.openFilter(e)
 	case openCommand, typeOffset:
 		a.line = newLine(lineCommand, ":", "")
-		a.line.complete, a.line.history = a.completeCommand, a.history
+		a.line.complete = a.completeCommand
+		a.offerHistory(ui.Commands)
 	case showCommand:
 		a.showCommand(e)
 	case openCopy:

@@ -42,6 +42,7 @@ func (e *entry) Show(title string, lines []string) {
 func (e *entry) Ask(q ui.Question) {
 	e.app.line = newLine(lineAsk, q.Prompt, q.Text)
 	e.app.line.question, e.app.line.suggested = q, q.Text != ""
+	e.app.offerHistory(q.History)
 }
 
 func (e *entry) Changed() {

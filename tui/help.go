@@ -6,6 +6,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/logmap"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -39,7 +40,13 @@ func (a *app) openHelp() {
 	for l := narrate.LevelOK; l < narrate.Levels; l++ {
 		letters += "  " + l.Symbol() + " " + l.Word()
 	}
-	a.overlay = &overlay{title: "Help: press ? again for all keys, the commands and the filters", lines: append(lines, letters), headed: true, brief: true}
+	lines = append(lines, letters)
+	if _, hasMap := findBinding(")", s.Bindings()); hasMap {
+		signs := logmap.BriefSigns()
+		half := len(signs)/2 + 1
+		lines = append(lines, "The map", "  "+strings.Join(signs[:half], "  "), "  "+strings.Join(signs[half:], "  "))
+	}
+	a.overlay = &overlay{title: "Help: press ? again for all keys, the signs, the commands and the filters", lines: lines, headed: true, brief: true}
 	a.overlay.copyText = strings.Join(a.overlay.lines, "\n")
 }
 
@@ -112,5 +119,9 @@ func (a *app) openFullHelp() {
 		lines = append(lines, "  "+ui.Fit(l.Symbol(), 18)+" "+l.Word())
 	}
 	lines = append(lines, "  "+ui.Fit("a", 18)+" aborted record", "  "+ui.Fit("m", 18)+" marker, or another control record")
+	head("The map above the records; d, o and ^ also stand before a row")
+	for _, sign := range logmap.Signs() {
+		lines = append(lines, "  "+ui.Fit(sign[0], 18)+" "+sign[1])
+	}
 	a.overlay = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), headed: true}
 }

@@ -5,6 +5,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
+	"kafsck/internal/base/lists"
 	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -144,6 +145,22 @@ func (a *app) openFilter(e *entry) {
 	f := e.screen.(ui.Filterable) // app.key has already checked the type
 	a.line = newLine(lineFilter, "/", f.Filter())
 	a.line.before, a.line.at = f.Filter(), e
+	a.offerHistory(ui.Searches)
+}
+
+// offerHistory lets the up key recall earlier lines in the one that is being typed.
+func (a *app) offerHistory(h ui.History) {
+	a.line.history = a.history[h]
+	a.line.keptIn = h
+}
+
+// remember adds a line to its history, unless that already ends with it.
+func (a *app) remember(l *line) {
+	earlier := a.history[l.keptIn]
+	isRepeated := len(earlier) > 0 && lists.Last(earlier) == l.value()
+	if l.keptIn != ui.NoHistory && strings.TrimSpace(l.value()) != "" && !isRepeated {
+		a.history[l.keptIn] = append(earlier, l.value())
+	}
 }
 
 // edit handles a key while a line is being typed.
@@ -187,12 +204,10 @@ func (a *app) applyFilter(l *line, text string) {
 // enter submits a line.
 func (a *app) enter(l *line) {
 	a.line = nil
+	a.remember(l)
 	var err error
 	switch l.kind {
 	case lineCommand:
-		if text := strings.TrimSpace(l.value()); text != "" {
-			a.history = append(a.history, text)
-		}
 		err = a.runCommand(l.value())
 	case lineAsk:
 		err = l.question.Answer(l.value())

@@ -35,6 +35,7 @@ type line struct {
 	choice      int      // index of the current completion, or -1
 	complete    func(text string) []string
 	history     []string
+	keptIn      ui.History // where the entered line is added
 	recall      int
 	problem     string // why the text cannot be used
 }

@@ -47,7 +47,7 @@ func (a *app) askKey(e *entry) {
 	if scope := a.scope(); scope != state.Everything {
 		prompt = "find key in " + a.session.Describe(scope) + ": "
 	}
-	e.Ask(ui.Question{Prompt: prompt, Hint: "the exact key or 0x and hex; in Kafka's logs a group or topic", Answer: func(key string) error { return a.search(key, recordlist.KeyQuery) }})
+	e.Ask(ui.Question{Prompt: prompt, Hint: "the exact key or 0x and hex; in Kafka's logs a group or topic", History: ui.Keys, Answer: func(key string) error { return a.search(key, recordlist.KeyQuery) }})
 }
 
 // recordCommands search and save records.

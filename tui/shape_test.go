@@ -4,8 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/charmbracelet/x/ansi"
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
@@ -22,9 +25,9 @@ func (s *sim) matches(expression string) *sim {
 
 func TestKeysVisitTheEventsOfAFork(t *testing.T) {
 	s := opened(t, 80, 24, fixture.Unpack(t, "unclean-election/stage-b"))
-	s.keys("enter", "j", "r", "g").sees("on broker 2", "all checked").matches(`├0─+┼LH`)
+	s.keys("enter", "j", "r", "g").sees("on broker 2", "all checked").matches(`├0─+┼2×─+\^`)
 	for _, c := range []struct{ key, offset, line string }{
-		{")", "100", "1/3: leader epoch 2 begins at offset 100"},
+		{")", "100", "1/3: leader epoch 2 begins at offset 100; broker 2 was elected uncleanly"},
 		{")", "100", "2/3: the leader lacks offsets 100–199, which broker 1 has"},
 		{")", "119", "3/3: the checkpointed high watermark is 120"},
 		{")", "119", "no further event in this direction"},
@@ -56,10 +59,85 @@ func TestMapFollowsTheRecordsAndTheAnalysis(t *testing.T) {
 	s.settle().matches(`bytes by time +─+\?+ \d% checked`).keys(")").sees("parts of the log are not checked")
 	s.text("295G").matches(`─+\?+D+─\?+ `)
 
-	s = opened(t, 80, 24, dir).matches(`├0─+DL─+ all checked`)
-	if got := selectedOffset(s.keys(")").sees("1/2: damaged batch at position")); got != "300" {
+	s = opened(t, 80, 24, dir).matches(`├0─+D×─+ all checked`)
+	if got := selectedOffset(s.keys(")").sees("1/2: damaged batch at offset 300: …0.log, position")); got != "300" {
 		t.Errorf("the damage is at offset %s", got)
 	}
+}
+
+func TestNGoesToAFaultOfTheMap(t *testing.T) {
+	dir := bigLog(t, 400, 8000, true)
+	file := filepath.Join(dir, logtest.LogName(0))
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data[len(data)/400*300+100] ^= 1
+	if err := os.WriteFile(file, data, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	s := opened(t, 80, 24, dir).sees("Press esc for the verdict", "D damage", "( ) jump")
+	s.goesTo("n", "300", "n", "300").sees("no further fault").goesTo("G", "399", "N", "300")
+}
+
+func TestDeletedRecordsDoNotLookLive(t *testing.T) {
+	s := opened(t, 80, 24, filepath.Join(fixture.Unpack(t, "epoch-history/stage-b/broker-1"), "epochs-trimmed-0"))
+	s.sees("›d", "d deleted", "This record is below the log start").matches(`├0d+┼1d+\[─`)
+	s.goesTo("))", "61").sees("the log start is 61", "› ").keys("k").sees("›d")
+}
+
+func TestAnOpenTransactionIsAnEventAndAFault(t *testing.T) {
+	s := onTransactions(t, 80, 24).matches(`─o+\^ `)
+	s.goesTo("n", "108").sees("the last stable offset is 108: producer 2 has an open transaction", "›o")
+	s.keys("j", "j").sees("›o", "transaction: committed", "consumers wait at the open transaction at offset 108")
+}
+
+func TestRecordsAboveTheWatermarkAreMarked(t *testing.T) {
+	dir := bigLog(t, 20, 200, true)
+	line := "0\n1\n" + strings.Replace(filepath.Base(dir), "-", " ", 1) + " 15\n"
+	for name, content := range map[string]string{"replication-offset-checkpoint": line, "meta.properties": "version=0\nbroker.id=1\n"} {
+		if err := os.WriteFile(filepath.Join(filepath.Dir(dir), name), []byte(content), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := opened(t, 80, 24, filepath.Dir(dir)).keys("r").matches(`─\^{5,} `)
+	s.goesTo(")", "15").sees("›^", "high watermark, 15, has not passed this record").keys("k").sees("› ")
+}
+
+func TestLostRecordsHaveTheMapOfTheirLog(t *testing.T) {
+	s := opened(t, 80, 24, fixture.Unpack(t, "busy/incident")).keys("r").sees("brief-0 on broker 3", "× lost")
+	s.keys("G").matches(`(?m)^brief-5 on broker \d .*\n.*\n.*×{8}`)
+	s.keys("g", ")").sees("high watermark").keys(")").sees("which broker 1 has", "── offset 1806 of brief-0 on broker 1")
+
+	// The high watermark is no lost record, so the entire log opens.
+	s = opened(t, 80, 24, fixture.Unpack(t, "unclean-election/stage-b")).keys("r").matches(`├0─{20,}×{20,}\^`)
+	s.goesTo(")", "199").sees("lost records › records", "the checkpointed high watermark is 200")
+}
+
+func TestTheHelpExplainsTheMap(t *testing.T) {
+	s := onTransactions(t, 80, 24).keys("?").sees("├ epoch", "o open transaction", "? not checked")
+	s.keys("?").sees("j k scroll").keys("G").sees("from the checkpointed high watermark on")
+}
+
+func TestSpaceGoesToWhatIsRead(t *testing.T) {
+	values := func(value string) string { return sizedLog(t, slices.Repeat([]string{value}, 60)...) }
+	long := values(strings.Repeat("x", 300))
+	opened(t, 160, 45, long).matches(`(?m)^›.* x{100}`)
+	opened(t, 80, 24, long).matches(`(?m)(^..╶ .*\n){12}`)
+	opened(t, 160, 45, values("short")).sees(" │ value: short")
+	opened(t, 160, 45, values(strings.Repeat("a line\n", 40))).sees(" │   a line")
+}
+
+func TestUpRecallsEarlierSearches(t *testing.T) {
+	s := opened(t, 80, 24, sizedLog(t, "first", "second"))
+	for _, text := range []string{"/first", "/second", "/second", ":goto 1"} {
+		s.text(text).keys("enter")
+		if text[0] == '/' {
+			s.keys("esc")
+		}
+	}
+	s.keys("/", "up").sees("list: second").keys("up").sees("list: first").keys("enter").sees(`"first"`)
+	s.keys(":", "up").sees(":goto 1")
 }
 
 // onTransactions opens a log with transactions. Their outcomes are looked up for the rows that the last frame had.
@@ -76,7 +154,7 @@ func TestRowsShowTheirStateWithoutColour(t *testing.T) {
 	for line := range strings.SplitSeq(s.app.View(), "\n") {
 		isRow := regexp.MustCompile("Apr 01|Nov 30").MatchString(line) && !strings.Contains(line, "›")
 		isFaded := strings.Contains(line, faint+"Apr 01") || strings.Contains(line, faint+"Nov 30")
-		if isRow && isFaded != regexp.MustCompile("aborted|marker").MatchString(line) {
+		if isRow && isFaded != regexp.MustCompile(`^ [amo^]`).MatchString(ansi.Strip(line)) {
 			t.Errorf("faded %v: %q", isFaded, line)
 		}
 	}

@@ -209,6 +209,9 @@ func (a *app) status() string {
 	}
 	right = ui.Cut(right, max(a.w*2/3, a.w-len("? help")-2))
 	room := max(a.w-ui.Width(right)-1, 0)
+	if a.notice.text != "" && ui.Width(left) > room { // The next key brings the position back.
+		return ui.Fit(left, a.w)
+	}
 	if left == "" {
 		left = a.hints(e, room-1)
 	}

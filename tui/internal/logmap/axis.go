@@ -18,6 +18,7 @@ type axis struct {
 	whyOffsets string
 	values     []int64 // ascending, one for each point
 	hasEnd     bool
+	period     *parse.Span // nil unless the times are complete and in order
 }
 
 // The reasons for an axis of offsets.
@@ -28,6 +29,7 @@ const (
 	someTimes   = "times missing"
 	oneTime     = "all at one time"
 	unsortedLog = "times unordered"
+	inBursts    = "times in bursts"
 )
 
 func chooseAxis(points []point, hasEnd, isBundle bool) axis {
@@ -40,16 +42,43 @@ func chooseAxis(points []point, hasEnd, isBundle bool) axis {
 	default:
 		a.whyOffsets = whyNotTime(points)
 	}
-	var latest int64
-	for _, p := range points {
-		latest = max(latest, p.time)
-		if a.whyOffsets == "" {
+	if a.whyOffsets == "" {
+		var latest int64
+		for _, p := range points {
+			latest = max(latest, p.time)
 			a.values = append(a.values, latest)
-		} else {
-			a.values = append(a.values, p.offset)
 		}
+		a.period = &parse.Span{First: a.values[0], Last: latest}
+		if !a.isCrowded(points) {
+			return a
+		}
+		a.whyOffsets = inBursts
+	}
+	a.values = nil
+	for _, p := range points {
+		a.values = append(a.values, p.offset)
 	}
 	return a
+}
+
+// isCrowded reports whether a tenth of the columns would have most of the offsets. It assumes one width, so that the axis
+// does not change with the window.
+func (a *axis) isCrowded(points []point) bool {
+	const columns = 60
+	offsets := make([]float64, columns)
+	for i := 1; i < len(points); i++ {
+		first := columnOf(a.share(i-1), columns)
+		last := columnOf(a.share(i), columns)
+		for c := first; c <= last; c++ {
+			offsets[c] += float64(points[i].offset-points[i-1].offset) / float64(last-first+1)
+		}
+	}
+	slices.Sort(offsets)
+	var inFullest float64
+	for _, n := range offsets[columns-columns/10:] {
+		inFullest += n
+	}
+	return inFullest > float64(lists.Last(points).offset-points[0].offset)/2
 }
 
 func whyNotTime(points []point) string {
@@ -72,9 +101,12 @@ func whyNotTime(points []point) string {
 	return ""
 }
 
-// Period returns the times of the log, if they are its axis.
+// Period returns the times of the log, if they are complete and in order.
 func (m *Map) Period() (period parse.Span, isKnown bool) {
-	return parse.Span{First: m.axis.values[0], Last: lists.Last(m.axis.values)}, m.axis.whyOffsets == ""
+	if m.axis.period == nil {
+		return period, false
+	}
+	return *m.axis.period, true
 }
 
 // share returns where a point lies, from 0 to 1.

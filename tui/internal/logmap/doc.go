@@ -1,4 +1,4 @@
-// Package logmap draws the shape of one log in two lines: its volume over time, and below that its events.
+// Package logmap draws the shape of one log in two lines: its volume by time or offset, and below that its events.
 //
 // A [Survey] collects what is read of the log: the headers of a few hundred batches, which it finds through the indexes,
 // and every frame that a list of records has passed. [New] joins that with the checkpoints and, if there is one, the

@@ -1,8 +1,6 @@
 package logmap
 
 import (
-	"slices"
-	"strings"
 	"time"
 
 	"kafsck/internal/answer/narrate"
@@ -13,16 +11,14 @@ import (
 // Height is the number of lines of a map.
 const Height = 2
 
-const signCursor = '▼'
-
 // labelsFrom is the width from which the map has labels on both sides.
 const labelsFrom = 60
 
 // Picture is a map at one width.
 type Picture struct {
 	Lines []string
-	// Legend explains the signs that the lines have.
-	Legend string
+	// Legend has a styled entry for each sign that the lines have.
+	Legend []string
 }
 
 // Draw returns the map in w cells. cursor is nil in an empty list.
@@ -57,7 +53,8 @@ func (m *Map) describeEmpty() string {
 
 // labels returns the texts beside the two lines.
 func (m *Map) labels(w int) (left, right [Height]string) {
-	period, isTime := m.Period()
+	period, _ := m.Period()
+	isTime := m.axis.whyOffsets == ""
 	switch {
 	case w < labelsFrom:
 		return [Height]string{"by", words.If(isTime, "time", "offset")}, right
@@ -125,28 +122,4 @@ func (t *track) volume(cursor *Cursor) []ui.StyledRune {
 		cells[columnOf(share, len(cells))] = ui.StyledRune{Char: signCursor, Style: t.theme.Strong}
 	}
 	return cells
-}
-
-var meanings = []struct {
-	signs []rune
-	text  string
-}{
-	{[]rune{signEpoch, signFirstEpoch}, "epoch"},
-	{[]rune{signGap}, "gap"},
-	{[]rune{signDamage}, "damage"},
-	{[]rune{signWarning}, "no batch"},
-	{[]rune{signLoss, signLost}, "lost"},
-	{[]rune{signWatermark}, "watermark"},
-	{[]rune{signUnchecked}, "not checked"},
-}
-
-func (t *track) legend() string {
-	var parts []string
-	for _, meaning := range meanings {
-		at := slices.IndexFunc(t.cells, func(c ui.StyledRune) bool { return slices.Contains(meaning.signs, c.Char) })
-		if at >= 0 {
-			parts = append(parts, ui.RenderRunes(t.cells[at:at+1])+t.theme.Dim.Render(" "+meaning.text))
-		}
-	}
-	return strings.Join(parts, "  ")
 }

@@ -14,10 +14,12 @@ type Kind uint8
 
 // The kinds of event.
 const (
-	Gap Kind = iota
-	Damage
+	LogStart Kind = iota
 	NewEpoch
+	Gap
+	Damage
 	Loss
+	OpenTransaction
 	Watermark
 )
 
@@ -36,6 +38,7 @@ type Event struct {
 	epoch  int32
 	// isInRecords is set for damage that only the decoding of a batch shows.
 	isInRecords bool
+	isInDoubt   bool // of a log start that is not proved
 }
 
 func epochEvent(epoch int32, offset int64) Event {
@@ -47,10 +50,16 @@ func gapEvent(from, to int64, level narrate.Level) Event {
 	return Event{Kind: Gap, Level: level, Offset: from, end: to, Text: "gap: no batch has " + words.Offsets(from, to)}
 }
 
-// damageEvent takes -1 for an offset that is not known.
-func damageEvent(what string, level narrate.Level, segment int, position, length, offset int64) Event {
-	text := fmt.Sprintf("%s at position %d (%s)", what, position, words.Bytes(length))
-	return Event{Kind: Damage, Level: level, Text: text, Offset: offset, Segment: segment, Position: position, length: length}
+// damageEvent takes the bytes within a segment, and -1 for an offset that is not known. Map.describe adds the file.
+func damageEvent(what faultName, segment int, bytes, offsets span) Event {
+	e := Event{Kind: Damage, Level: what.level, Text: what.text, Offset: offsets.from, Segment: segment, Position: bytes.from, length: bytes.to - bytes.from}
+	switch {
+	case offsets.from >= 0 && offsets.to > offsets.from:
+		e.Text += " at " + words.Offsets(offsets.from, offsets.to)
+	case offsets.from > 0:
+		e.Text += fmt.Sprintf(" after offset %d", offsets.from-1)
+	}
+	return e
 }
 
 // identity is equal for the reports of one event from several sources.
@@ -116,6 +125,21 @@ func (m *Map) Step(from Cursor, step int) int {
 		}
 	}
 	return -1
+}
+
+// Fault is like Step, but passes over the events that are no faults, and those of the selected row.
+func (m *Map) Fault(from Cursor, step int) int {
+	for i := m.Step(from, step); i >= 0 && i < len(m.Events); i += step {
+		if m.Events[i].Level.Fault() && m.IsAhead(i, from, step) {
+			return i
+		}
+	}
+	return -1
+}
+
+// IsAhead reports whether an event lies beyond a row in the direction of step.
+func (m *Map) IsAhead(index int, row Cursor, step int) bool {
+	return m.sideOf(&m.Events[index], row) == step
 }
 
 // sideOf returns -1 for an event before the cursor, 1 for one after it, and 0 for one in its row.

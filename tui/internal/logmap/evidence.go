@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
+	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -24,6 +25,9 @@ type Evidence struct {
 	// Compacted means that gaps are expected.
 	Compacted bool
 	Losses    []LostRange
+	Limits    Limits
+	// Changes are those of the partition's leader, if the cluster's metadata are among the inputs.
+	Changes []kraft.Change
 }
 
 // LostRange is the offsets [From, To) that the leader lacks. To is -1 if the end is not known.
@@ -36,7 +40,7 @@ type LostRange struct {
 
 // events returns those that the checkpoints, the analysis and the losses show.
 func (e *Evidence) events() []Event {
-	return slices.Concat(e.epochs(), e.anomalies(), e.furtherGaps(), e.losses(), e.watermark())
+	return slices.Concat(e.epochs(), e.anomalies(), e.furtherGaps(), e.losses(), e.Limits.events())
 }
 
 // epochs prefers the batches to the checkpoint.
@@ -76,7 +80,7 @@ func (e *Evidence) anomalies() (events []Event) {
 			gap.Text += ", as after compaction"
 			events = append(events, gap)
 		case isFault && a.File == nil:
-			events = append(events, damageEvent(name.text, name.level, a.Segment, a.Position, a.Length, a.From))
+			events = append(events, damageEvent(name, a.Segment, span{a.Position, a.Position + a.Length}, span{a.From, a.To}))
 		}
 	}
 	return events
@@ -115,15 +119,6 @@ func (e *Evidence) losses() (events []Event) {
 		events = append(events, event)
 	}
 	return events
-}
-
-func (e *Evidence) watermark() []Event {
-	dir := cmp.Or(e.Around, e.Dir)
-	offset, exists := dir.LogDir.HighWatermarks.Line(dir)
-	if !exists || e.State != replica.Live || offset < 0 {
-		return nil
-	}
-	return []Event{{Kind: Watermark, Offset: offset, Text: fmt.Sprintf("the checkpointed high watermark is %d", offset)}}
 }
 
 // checked returns the bytes whose state the analysis has reported. It stores only so many anomalies of each kind, and the

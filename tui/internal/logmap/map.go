@@ -38,6 +38,7 @@ func New(s *Survey, e Evidence) *Map {
 	}
 	m.unchecked = checked.rest(s.extent.size())
 	m.addEvents(append(e.events(), found.events...), hasEnd, e.Dir.NamedFiles)
+	m.describe(s.segments, e.Changes)
 	return m
 }
 
@@ -80,11 +81,11 @@ func (m *Map) addEvents(events []Event, hasEnd, isPart bool) {
 		case e.Kind == NewEpoch && isAtStart:
 			m.firstEpoch = max(m.firstEpoch, e.epoch)
 			continue
-		case e.Kind == NewEpoch && isBeyond:
+		case e.Kind == NewEpoch && isBeyond, e.Kind == LogStart && isAtStart:
 			continue
 		case e.Kind == Damage && isOutside:
 			e.Offset = m.offsetAt(m.extent.byteOf(e.Segment, e.Position))
-		case e.Kind == Watermark && isPart && isOutside:
+		case e.Kind == Watermark && isPart && isBeyond:
 			continue
 		case e.Kind == Watermark && isBeyond:
 			e.Text += ", which is beyond the end of this log"

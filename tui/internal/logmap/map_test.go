@@ -11,8 +11,10 @@ import (
 
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
+	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/tui/internal/ui"
@@ -100,10 +102,11 @@ func (o *opened) mapped(t *testing.T, isAnalysed bool, losses ...LostRange) *Map
 	e := Evidence{Dir: o.source.Partition, State: replica.Live, Losses: losses}
 	if isAnalysed {
 		var err error
-		if e.Analysed, err = replica.Read(t.Context(), o.source, replica.Options{NoReadAhead: true}); err != nil {
+		if e.Analysed, err = replica.Read(t.Context(), o.source, replica.Options{NoReadAhead: true, Transactions: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
+	e.FindLimits(visibility.Served{})
 	return New(survey, e)
 }
 
@@ -153,7 +156,7 @@ func TestPictures(t *testing.T) {
 	}{
 		"a small log is read in full": {
 			log:    testLog{batches: 101, files: map[string]string{watermarks: "0\n1\nt 0 51\n"}},
-			want:   `^\w+ \d\d \S+ [▃-█]{50} \S+\nbytes by time +─{25}H─{24} all checked$`,
+			want:   `^\w+ \d\d \S+ [▃-█]{50} \S+\nbytes by time +─{25}\^{25} all checked$`,
 			events: []string{"the checkpointed high watermark is 51"},
 		},
 		"a large log is only sampled": {
@@ -164,7 +167,7 @@ func TestPictures(t *testing.T) {
 		"the analysis finds its damage": {
 			log: testLog{batches: 2001, valueBytes: 500, change: secondEpoch, spoil: flipIn(500)}, isAnalysed: true,
 			want:   `├0─{10}D─{11}┼7─{24} all checked$`,
-			events: []string{"damaged batch at position 285000 (570 B)", "leader epoch 7 begins at offset 1000"},
+			events: []string{"damaged batch at offset 500: …0.log, position 285000 (570 B)", "leader epoch 7 begins at offset 1000"},
 		},
 		"a pause is blank": {
 			log:  testLog{batches: 2000, valueBytes: 500, change: pause},
@@ -192,24 +195,24 @@ func TestPictures(t *testing.T) {
 		},
 		"lost records that this log has": {
 			log: testLog{batches: 101}, losses: []LostRange{{From: 80, To: 90, IsHeld: true}, {From: 90, To: 101, IsHeld: true}},
-			want:   `─{40}L×{9} all checked$`,
+			want:   `─{40}×{10} all checked$`,
 			events: []string{"the leader lacks offsets 80–100, which this log has"},
 		},
 		"lost records that another log has": {
 			log: testLog{batches: 101}, losses: []LostRange{{From: 80, To: 120, Holders: []string{"3"}}},
-			want:   `─{40}L─{9} all checked$`,
+			want:   `─{40}×─{9} all checked$`,
 			events: []string{"the leader lacks offsets 80–119, which broker 3 has"},
 		},
 		"events in one column keep their order": {
 			log:    testLog{batches: 101, change: from(100, func(b *logtest.Batch) { b.Epoch = 1 }), files: map[string]string{watermarks: "0\n1\nt 0 500\n"}},
 			losses: []LostRange{{From: 100, To: -1}},
-			want:   `─{47}┼LH all checked$`,
+			want:   `─{46}┼1×\^ all checked$`,
 			events: []string{"leader epoch 1 begins at offset 100", "the leader may lack records from offset 100 on", "the checkpointed high watermark is 500, which is beyond the end of this log"},
 		},
 		"a torn end": {
 			log:    testLog{batches: 101, spoil: func(i int, b []byte) []byte { return b[:len(b)-i/100] }},
 			want:   `─{49}! all checked$`,
-			events: []string{"torn batch at position 6800 (67 B)"},
+			events: []string{"torn batch after offset 99: …0.log, position 6800 (67 B)"},
 		},
 		"timestamps out of order": {
 			log:  testLog{batches: 2000, valueBytes: 500, change: from(1000, func(b *logtest.Batch) { b.Records[0].Timestamp -= 500 * 1000 })},
@@ -236,7 +239,23 @@ func TestPictures(t *testing.T) {
 			}},
 			isAnalysed: true,
 			want:       ` [▃-█]{50} .*\nbytes by time +├0─{22}DD─{24} `,
-			events:     []string{"batch with a wrong base offset at position 3400 (68 B)"},
+			events:     []string{"batch with a wrong base offset at offset 50: …0.log, position 3400 (68 B)"},
+		},
+		"deleted records": {
+			log:    testLog{batches: 101, files: map[string]string{"log-start-offset-checkpoint": "0\n1\nt 0 41\n"}},
+			want:   `time +d{20}\[─{29} `,
+			events: []string{"the log start is 41; the records before it are deleted"},
+		},
+		"most records in two bursts": {
+			log: testLog{batches: 100, change: from(50, func(b *logtest.Batch) { b.Records[0].Timestamp += 3600 * 1000 })}, losses: []LostRange{{From: 50, To: 100, IsHeld: true}},
+			want:   `^by offset 0 .* 99\ntimes in bursts ─{25}×{25} `,
+			events: []string{"the leader lacks offsets 50–99, which this log has"},
+		},
+		"no sign hides the number of an epoch": {
+			log: testLog{batches: 101, change: from(51, func(b *logtest.Batch) { b.Epoch = 123 }), spoil: flipIn(52), rollEvery: 51}, isAnalysed: true,
+			losses: []LostRange{{From: 51, To: -1}},
+			want:   `─┼123×D─`,
+			events: []string{"leader epoch 123 begins at offset 51", "the leader may lack records from offset 51 on", "damaged batch at offset 52: …51.log, position 68 (68 B)"},
 		},
 		"an empty log": {want: `^The log is empty at offset 0\.$`},
 	} {
@@ -246,6 +265,52 @@ func TestPictures(t *testing.T) {
 		}
 		if got := textsOf(m); !slices.Equal(got, c.events) {
 			t.Errorf("%s: the events are %q, want %q", name, got, c.events)
+		}
+	}
+}
+
+func TestCrowdedEpochsHideNoDamage(t *testing.T) {
+	l := testLog{batches: 400, change: func(i int, b *logtest.Batch) { b.Epoch = int32(i / 2) }, spoil: flipIn(101, 301)}
+	picture := drawn(l.open(t).mapped(t, true), nil)
+	track := strings.Split(picture, "\n")[1]
+	if strings.Count(track, "D") != 2 || !strings.Contains(track, "╫") || regexp.MustCompile(`[╫┼]\D`).MatchString(track) {
+		t.Errorf("got\n%s", picture)
+	}
+}
+
+func TestElectionOfAnEpoch(t *testing.T) {
+	changes := []kraft.Change{
+		{LeaderWritten: true, LeaderEpoch: 0, Leader: 1},
+		{LeaderWritten: true, LeaderEpoch: 1, Leader: -1},
+		{LeaderWritten: true, LeaderEpoch: 2, Leader: 2, Unclean: true},
+		{LeaderWritten: true, LeaderEpoch: 3, Leader: 3},
+		{LeaderWritten: true, LeaderEpoch: 4, Leader: 1, Uncertain: true},
+	}
+	for _, c := range []struct {
+		previous, epoch int32
+		want            string
+	}{
+		{0, 2, "broker 2 was elected uncleanly"},
+		{2, 3, "broker 3 led it"},
+		{0, 3, "broker 3 led it, after broker 2 was elected uncleanly in epoch 2"},
+		{3, 4, ""},
+		{4, 9, ""},
+	} {
+		if got := describeElection(changes, c.previous, c.epoch); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestOpenTransactionsAndTheLastStableOffset(t *testing.T) {
+	open := []replica.Transaction{{ProducerID: 7}, {ProducerID: 8}}
+	for want, l := range map[string]Limits{
+		"the last stable offset is 10: producer 7 has an open transaction":                 {Open: open[:1], OpenFrom: 10},
+		"the last stable offset is 10: producer 7 has an open transaction; 1 more is open": {Open: open, OpenFrom: 10, Watermark: new(int64(10))},
+		"producer 7 has an open transaction from offset 10 on":                             {Open: open[:1], OpenFrom: 10, Watermark: new(int64(9))},
+	} {
+		if got := l.describeOpen(); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (e extent) segmentOf(at int64) int {
 	return min(sort.Search(len(e), func(i int) bool { return e[i] > at }), len(e)-1) - 1
 }
 
-// span is the bytes [from, to).
+// span is the bytes or the offsets [from, to).
 type span struct{ from, to int64 }
 
 // spans are ascending, and do not touch each other.

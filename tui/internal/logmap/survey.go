@@ -24,6 +24,8 @@ const (
 // smallLog is the size up to which Explore reads all of a log, whose index has too few entries to show a shape.
 const smallLog = 256 << 10
 
+var unknownOffsets = span{-1, -1}
+
 // Survey collects what has been read of a log. It is safe for concurrent use.
 type Survey struct {
 	segments []*logdir.Segment
@@ -153,8 +155,12 @@ func (w *Walk) Add(inSegment int, f *segment.Frame) {
 
 // AddUndecodable notes that the records of a frame cannot be decoded, although its CRC may be right.
 func (w *Walk) AddUndecodable(inSegment int, f *segment.Frame) {
-	name := faultNames[replica.RecordInvalid]
-	e := damageEvent(name.text, name.level, inSegment, f.Pos, f.Len, -1)
+	offsets := unknownOffsets
+	if isIntact(f) {
+		b := stretchOfFrame(0, f)
+		offsets = span{b.from.offset, b.to.offset}
+	}
+	e := damageEvent(faultNames[replica.RecordInvalid], inSegment, span{f.Pos, f.End()}, offsets)
 	e.isInRecords = true
 	w.survey.lock.Lock()
 	defer w.survey.lock.Unlock()
@@ -169,8 +175,7 @@ func isIntact(f *segment.Frame) bool {
 // eventsAt returns what is wrong with a frame, or how it differs from the previous one.
 func (w *Walk) eventsAt(inSegment int, f *segment.Frame) (events []Event) {
 	if !isIntact(f) {
-		name := faultNames[kindOfFault(f)]
-		return []Event{damageEvent(name.text, name.level, inSegment, f.Pos, f.Len, w.next)}
+		return []Event{damageEvent(faultNames[kindOfFault(f)], inSegment, span{f.Pos, f.End()}, span{w.next, -1})}
 	}
 	if w.next < 0 || f.Kind != segment.Batch {
 		return nil
@@ -180,7 +185,7 @@ func (w *Walk) eventsAt(inSegment int, f *segment.Frame) (events []Event) {
 	case h.BaseOffset > w.next:
 		events = append(events, gapEvent(w.next, h.BaseOffset, narrate.LevelNote))
 	case h.BaseOffset < w.next:
-		events = append(events, damageEvent(goesBack.text, goesBack.level, inSegment, f.Pos, f.Len, -1))
+		events = append(events, damageEvent(goesBack, inSegment, span{f.Pos, f.End()}, span{w.next, -1}))
 	}
 	if h.PartitionLeaderEpoch != w.epoch {
 		events = append(events, epochEvent(h.PartitionLeaderEpoch, h.BaseOffset))

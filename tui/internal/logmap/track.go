@@ -8,36 +8,18 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// The signs of the second line. Each state has its own, so that none depends on a colour.
-const (
-	signChecked    = '─'
-	signUnchecked  = '?'
-	signGap        = '┄'
-	signLost       = '×'
-	signLoss       = 'L'
-	signDamage     = 'D'
-	signWarning    = '!'
-	signEpoch      = '┼'
-	signFirstEpoch = '├'
-	signWatermark  = 'H'
-)
-
-// nearby are the distances by which a sign may move if another one has its column, in the order of preference.
-var nearby = []int{0, 1, -1, 2, -2}
-
 // track is the line of events.
 type track struct {
 	*Map
 	theme  *ui.Theme
 	cells  []ui.StyledRune
-	signs  []int           // the index of the event that begins in each column, or -1
 	levels []narrate.Level // of the loss or damage in each column
 
 	isUnchecked []bool
 }
 
 func (m *Map) track(columns int, st *ui.Theme) *track {
-	t := &track{Map: m, theme: st, signs: slices.Repeat([]int{-1}, columns), levels: make([]narrate.Level, columns)}
+	t := &track{Map: m, theme: st, levels: make([]narrate.Level, columns)}
 	t.cells = slices.Repeat([]ui.StyledRune{{Char: signChecked, Style: st.Text}}, columns)
 	for _, s := range m.unchecked {
 		t.fill(s, byteOf, signUnchecked, st.Dim)
@@ -45,17 +27,18 @@ func (m *Map) track(columns int, st *ui.Theme) *track {
 	for _, cell := range t.cells {
 		t.isUnchecked = append(t.isUnchecked, cell.Char == signUnchecked)
 	}
-	for _, kind := range []Kind{Gap, Loss, Damage} {
+	for _, kind := range []Kind{Gap, OpenTransaction, Watermark, LogStart, Loss, Damage} { // A later range covers an earlier one.
 		for e := range lists.Pointers(m.Events) {
 			if e.Kind == kind {
 				t.fillRange(e)
 			}
 		}
 	}
-	for _, kind := range []Kind{Damage, Loss, Watermark, NewEpoch, Gap} {
-		t.placeSigns(kind)
+	for _, p := range arrange(t.marks(), columns) {
+		for i, char := range p.text {
+			t.cells[p.at+i] = ui.StyledRune{Char: char, Style: p.style}
+		}
 	}
-	t.drawSigns()
 	return t
 }
 
@@ -76,108 +59,62 @@ func (t *track) fill(s span, of func(point) int64, sign rune, style ui.Style) (f
 
 func (t *track) fillRange(e *Event) {
 	covered, of := t.rangeOf(e)
-	sign := signOf(e)
-	if e.Kind == Loss {
-		sign = signLost
-	}
-	if covered.to <= covered.from {
-		return
-	}
-	first, last := t.fill(covered, of, sign, t.styleOf(e))
-	for c := first; c <= last && e.Kind != Gap; c++ {
-		t.levels[c] = max(t.levels[c], e.Level)
+	switch {
+	case e.Kind == LogStart && !e.isInDoubt:
+		t.fill(span{t.first().offset, e.Offset}, offsetOf, SignDeleted, t.theme.Dim)
+	case covered.from < covered.to:
+		first, last := t.fill(covered, of, signOf(e), t.styleOf(e))
+		isMissing := e.Kind == Loss || e.Kind == Damage
+		for c := first; c <= last && isMissing; c++ {
+			t.levels[c] = max(t.levels[c], e.Level)
+		}
 	}
 }
 
 // rangeOf returns the bytes of damage, and the offsets of any other event.
 func (t *track) rangeOf(e *Event) (span, func(point) int64) {
-	if e.Kind == Damage {
+	switch e.Kind {
+	case Damage:
 		return span{t.extent.byteOf(e.Segment, e.Position), t.extent.byteOf(e.Segment, e.Position+e.length)}, byteOf
+	case OpenTransaction, Watermark:
+		return span{e.Offset, t.last().offset}, offsetOf
 	}
 	return span{e.Offset, e.end}, offsetOf
 }
 
-// placeSigns finds a column for each event of a kind. Those that are near each other share one.
-func (t *track) placeSigns(kind Kind) {
-	previous := -1
-	at := -1
-	for i := range t.Events {
-		e := &t.Events[i]
-		if e.Kind != kind {
-			continue
-		}
-		column, _ := t.columnsOf(t.rangeOf(e))
-		if column != previous {
-			at = t.freeColumn(column, kind)
-		}
-		previous = column
-		isLessSerious := at >= 0 && t.signs[at] >= 0 && t.Events[t.signs[at]].Level > e.Level
-		if at >= 0 && !isLessSerious {
-			t.signs[at] = i
-		}
-	}
-}
-
-// freeColumn returns the nearest column without the sign of another kind, or -1.
-func (t *track) freeColumn(column int, kind Kind) int {
-	for _, distance := range nearby {
-		c := column + distance
-		isInside := c >= 0 && c < len(t.signs)
-		if isInside && (t.signs[c] < 0 || t.Events[t.signs[c]].Kind == kind) {
-			return c
-		}
-	}
-	return -1
-}
-
-// drawSigns restores the order of the log among signs that have made room for each other, and numbers the epochs.
-func (t *track) drawSigns() {
-	for from := 0; from < len(t.signs); from++ {
-		length := slices.Index(append(slices.Clip(t.signs[from:]), -1), -1)
-		slices.Sort(t.signs[from : from+length])
-		from += length
-	}
-	for c, i := range t.signs {
-		if i >= 0 {
-			t.cells[c] = ui.StyledRune{Char: signOf(&t.Events[i]), Style: t.styleOf(&t.Events[i])}
-		}
-	}
+// marks returns the signs of the events in the order of the log. Neighbours of one kind share a mark.
+func (t *track) marks() (marks []mark) {
 	if t.firstEpoch >= 0 {
-		t.addLabel(0, string(signFirstEpoch)+ui.Itoa(t.firstEpoch))
+		marks = append(marks, mark{kind: NewEpoch, text: epochLabel(signFirstEpoch, t.firstEpoch), style: t.theme.Key})
 	}
-	for c, i := range t.signs {
-		if i >= 0 && t.Events[i].Kind == NewEpoch {
-			t.addLabel(c+1, ui.Itoa(t.Events[i].epoch))
+	latest := map[Kind]int{} // the index of the last mark of each kind
+	for e := range lists.Pointers(t.Events) {
+		m := mark{kind: e.Kind, level: e.Level, text: []rune{signOf(e)}, style: t.styleOf(e)}
+		m.column, m.lastColumn = t.columnsOf(t.rangeOf(e))
+		if e.Kind == NewEpoch {
+			m.text = epochLabel(signEpoch, e.epoch)
+		}
+		i, hasPrevious := latest[e.Kind]
+		switch {
+		case hasPrevious && e.Kind == NewEpoch && m.column < marks[i].column+len(marks[i].text):
+			marks[i].text = epochLabel(signEpochs, e.epoch)
+		case hasPrevious && e.Kind != NewEpoch && marks[i].covers(&m):
+			marks[i].lastColumn = max(marks[i].lastColumn, m.lastColumn)
+		default:
+			latest[e.Kind] = len(marks)
+			marks = append(marks, m)
 		}
 	}
+	return marks
 }
 
-// addLabel writes a text from a column on, unless that would hide an event.
-func (t *track) addLabel(column int, text string) {
-	label := []rune(text)
-	isEvent := func(c ui.StyledRune) bool {
-		return !slices.Contains([]rune{signChecked, signUnchecked, signLost}, c.Char)
-	}
-	if column+len(label) > len(t.cells) || slices.ContainsFunc(t.cells[column:column+len(label)], isEvent) {
-		return
-	}
-	for i, char := range label {
-		t.cells[column+i] = ui.StyledRune{Char: char, Style: t.theme.Key}
-	}
-}
-
-func signOf(e *Event) rune {
-	if e.Kind == Damage && e.Level < narrate.LevelDamage {
-		return signWarning
-	}
-	return [...]rune{Gap: signGap, Damage: signDamage, NewEpoch: signEpoch, Loss: signLoss, Watermark: signWatermark}[e.Kind]
-}
+func epochLabel(sign rune, epoch int32) []rune { return []rune(string(sign) + ui.Itoa(epoch)) }
 
 func (t *track) styleOf(e *Event) ui.Style {
 	switch e.Kind {
 	case NewEpoch:
 		return t.theme.Key
-	case Watermark:
+	case Watermark, LogStart:
 		return t.theme.Strong
 	}
 	return t.theme.Level(e.Level)

@@ -106,7 +106,7 @@ const (
 	fillDiffer = '═'
 	fillLost   = '×'
 	fillGap    = '┄'
-	fillDamage = '!'
+	fillDamage = 'D'
 	barBegin   = '├'
 	barEpoch   = '┼'
 	barEnd     = '┤'

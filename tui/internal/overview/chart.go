@@ -13,9 +13,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// legendText wraps only between its entries. No symbol is a letter, because letters already stand for row states and
-// keys.
-var legendText = strings.ReplaceAll("×_lost_records  ═_differs  ┄_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
+// legendText wraps only between its entries. A sign that the map of a log has too means the same there.
+var legendText = strings.ReplaceAll("×_lost_records  D_damage  ═_differs  ┄_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
 
 func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
 	lines := s.Headed(s.Headline()).Head(w, h, st)

@@ -9,7 +9,8 @@
 // Two things need the analysed partition, and load it only on demand: the batches that a bundle has saved, and the
 // state of a transaction. That state comes from the export, so that the screen and a saved file agree.
 //
-// The list of one log has a map above it, which package logmap draws from what the list has read.
+// The list of one log has a map above it, which package logmap draws from what the list has read. The list of lost records
+// has that of the selected record's log.
 //
 // A search reads every copy of every partition in its scope. A record that several copies have is listed once, with
 // their brokers, so the list shows the history of a key on each replica.

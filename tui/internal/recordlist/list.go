@@ -33,7 +33,7 @@ type listScreen struct {
 
 	window ui.Window[*row]
 	opened bool
-	shape  shape
+	event  reachedEvent
 	// narrowed is what z switches: see source.hides.
 	narrowed    bool
 	typedOffset bool // the user has asked for the offset of the pending jump
@@ -53,7 +53,7 @@ func newReplica(w *state.Session, r batches.RecordsRoute) *listScreen {
 	s.sources, s.first = sources{newSource(p, log, log.State(), w.Decoders)}, target{r.Target, log.At, r.Offset}
 	s.sources[0].survey = logmap.NewSurvey(log.Segments)
 	if p != nil {
-		s.shape.analysis = p.analysed
+		s.sources[0].shape.analysis = p.analysed
 		s.siblings = w.Indexes(state.Scope{Topic: scope.Topic, Partition: -1})
 	}
 	s.narrow(s.isMetadata())
@@ -89,6 +89,7 @@ func lostSources(partitions []*partition) func() (sources, error) {
 		}
 		for i, s := range list {
 			s.index = i
+			s.survey = logmap.NewSurvey(s.log.Segments)
 		}
 		return list, err
 	}
@@ -108,6 +109,7 @@ func (s *listScreen) Bindings() []ui.Binding {
 		return func(ctl ui.Control) {
 			ctl.Run(s.moveBy(s.rowsToBatch(forward)))
 			s.complete(ctl)
+			s.explore(ctl)
 		}
 	}
 	batchKeys := []ui.Binding{ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false))}
@@ -169,7 +171,6 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		if !s.landOnEvent() {
 			s.reportMiss(v, ctl)
 		}
-		s.explore(ctl)
 		if s.typedOffset && v.to.Kind == logseek.Offset {
 			log := s.sources[0].log
 			batches.ExplainOffset(s.session, log.Dir(), log.State(), v.to.N, ctl)
@@ -180,7 +181,10 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		s.window.Extend(v.rows, v.backwards, v.last)
 		s.show(s.window.Items)
 	case explored:
-		s.shape.finishExploring(v)
+		v.log.shape.finishExploring(v)
+		return nil
+	case analysedLog:
+		v.log.shape.take(v.partition)
 		return nil
 	case error:
 		s.loading, s.unread = false, v
@@ -188,6 +192,7 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		s.deliver(v)
 	}
 	s.complete(ctl)
+	s.explore(ctl)
 	page, _ := v.(extended)
 	return s.extend(page.backwards)
 }
@@ -247,6 +252,7 @@ func (s *listScreen) extend(upwards bool) ui.Task {
 
 func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	defer s.complete(ctl)
+	defer s.explore(ctl)
 	by, moves := ui.Step(in, max(s.Height, 1))
 	switch {
 	case !s.opened:
@@ -348,28 +354,40 @@ func (s *listScreen) rowsToBatch(forward bool) int {
 	return -back
 }
 
-// toFault goes to the next damaged row of the window, or else to the next lost range.
+// toFault goes to the next fault of the window or of the map, whichever is nearer, or else to the next lost range.
 func (s *listScreen) toFault(step int, ctl ui.Control) ui.Task {
 	here := s.selected()
 	startsLoss := func(i int) bool {
 		return s.rows[i].lost && i > 0 && (!s.rows[i-1].lost || s.rows[i-1].source != s.rows[i].source)
 	}
-	if here == nil || s.Find(step, func(i int) bool { return s.rows[i].level.Fault() || startsLoss(i) }) {
+	if here == nil {
+		return nil
+	}
+	isFault := func(i int) bool { return s.rows[i].level.Fault() || startsLoss(i) }
+	m := here.source.logMap()
+	event := -1
+	if !s.lost {
+		event = m.Fault(*s.cursor(), step)
+	}
+	reachesEvent := func(i int) bool { return event >= 0 && !m.IsAhead(event, s.rows[i].cursor(), step) }
+	if s.Find(step, func(i int) bool { return isFault(i) || reachesEvent(i) }) && isFault(s.Row()) {
 		return s.extend(step < 0)
 	}
-	if index := here.source.index + step; s.lost && index >= 0 && index < len(s.sources) {
-		return s.jump(index, listStart, ctl)
+	next := here.source.index + step
+	hasLastRow := s.window.AtEnd
+	if step < 0 {
+		hasLastRow = s.window.AtStart
 	}
-	ranges := slices.Clone(here.source.lost)
-	slices.SortFunc(ranges, func(a, b state.LostRange) int { return step * cmp.Compare(a.From, b.From) })
-	for _, r := range ranges {
-		if !s.lost && here.record != nil && cmp.Compare(r.From, here.record.Offset) == step {
-			return s.jump(0, offsetTarget(r.From), ctl)
-		}
-	}
-	if step > 0 && s.window.AtEnd || step < 0 && s.window.AtStart {
+	switch {
+	case event >= 0:
+		s.goToEvent(here.source, event, ctl)
+	case s.lost && next >= 0 && next < len(s.sources):
+		return s.jump(next, listStart, ctl)
+	case hasLastRow:
 		ctl.Notify("no further fault in this direction")
-	} else {
+	case m.IsChecked():
+		ctl.Notify("the map has no further fault in this direction")
+	default:
 		ctl.Notify("no fault nearby; press b, then n to search the entire segment")
 	}
 	return nil

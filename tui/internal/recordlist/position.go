@@ -78,6 +78,7 @@ func (s *listScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
 		return nil
 	}
 	defer s.complete(ctl)
+	defer s.explore(ctl)
 	if s.window.AtStart && s.window.AtEnd {
 		return s.Table.GoToPercent(percent, ctl)
 	}

@@ -14,8 +14,11 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// besideFrom is the width from which the preview stands beside the list and not below it.
+// besideFrom is the width from which the preview can stand beside the list and not below it.
 const besideFrom = 140
+
+// ampleList is the number of lines beyond which a list gives up to half of its room to a preview below it.
+const ampleList = 18
 
 // preview shows the selected record in full.
 type preview struct {
@@ -30,6 +33,8 @@ type preview struct {
 	of     previewKey
 	// followsMatch keeps the first match in sight until the user scrolls.
 	followsMatch bool
+	// tallest is the most lines that a record has had. It only grows, so that the layout does not change with every row.
+	tallest int
 }
 
 // previewKey is everything that the lines of a preview depend on.
@@ -55,13 +60,12 @@ func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string
 		t.Height = room / 2
 		return ui.Stack(head, st.Headline(narrate.LevelNone, empty, w, room)...)
 	}
-	if w >= besideFrom {
-		left := w * 3 / 5
+	if left := w * 3 / 5; w >= besideFrom && t.suitsBeside(r, w, left, room, st) {
 		lines, _ := t.previewLines(r, w-left-3, st)
 		return ui.Stack(head, st.Beside(strings.Split(t.ViewTable(left, room, st), "\n"), t.viewPreview(lines, w-left-3, room, st), left, room)...)
 	}
 	lines, brief := t.previewLines(r, w, st)
-	listed := min(t.Len()+1, max(room/2, room-brief-1))
+	listed := min(t.Len()+1, max(room/2, min(room-room*3/10, ampleList), room-brief-1))
 	switch {
 	case room < 10 && t.preview.focused:
 		listed = 0
@@ -77,6 +81,18 @@ func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string
 		return ui.Stack(head)
 	}
 	return ui.Stack(head, t.viewPreview(lines, w, room-listed, st)...)
+}
+
+// suitsBeside reports whether the preview should stand beside a list of the width left. It should not if it would be nearly
+// empty there while the values are cut.
+func (t *table) suitsBeside(r *row, w, left, room int, st *ui.Theme) bool {
+	p := &t.preview
+	if p.tallest > room/2 || t.Fits(left, room) {
+		return true
+	}
+	lines, _ := t.previewLines(r, w, st)
+	p.tallest = max(p.tallest, len(lines))
+	return p.tallest > room/2
 }
 
 // previewLines lays out a row's record. The first brief lines are enough while the list has the focus.
@@ -155,11 +171,12 @@ func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
 		lines = append(lines, st.Dim.Render(ui.Cut("On the leader, this record was removed by compaction.", w)))
 	case facts.NotOnLeader: // It may never have been committed, and the verdict has no such loss so far.
 		say(narrate.LevelWarning, "The leader lacks this record.")
-	case facts.BelowLogStart:
+	case r.isDeleted():
 		say(narrate.LevelWarning, "This record is below the log start, so no consumer gets it.")
-	case facts.MayBeBelowLogStart:
+	case r.mayBeDeleted():
 		say(narrate.LevelWarning, "This record may be below the log start: only leader-epoch-checkpoint shows its deletion.")
 	}
+	say(narrate.LevelWarning, r.whyHeldBack())
 	if outcome := r.outcome(); r.inTransaction() && outcome != "" {
 		lines = append(lines, st.Key.Render("transaction: ")+string(outcome))
 	}

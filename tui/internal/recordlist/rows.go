@@ -10,7 +10,6 @@ import (
 	"kafsck/internal/answer/record"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/internal/logs/visibility"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"
 )
@@ -142,7 +141,8 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 	}
 	// The preview also shows the outcome, and the row of an offset commit needs the room.
 	if !own && slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
-		list = append(list, ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) }))
+		outcome := ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) })
+		list = append(list, outcome.Coloured(func(i int) narrate.Level { return rows[i].transactionLevel() }))
 	}
 	switch size := ui.CountColumn("size", func(i int) int64 { return rows[i].record.Len }).Unless(isGap, ""); {
 	case with.size: // beside the offset, where the narrowest window has it too
@@ -194,17 +194,6 @@ func exactTime(ms int64) string {
 		return t.Format("Jan 02 15:04:05.000")
 	}
 	return ui.Timestamp(ms)
-}
-
-// fadedAs returns the letter of a record that no read_committed consumer gets: m for a marker, and a if it is aborted.
-func (r *row) fadedAs() string {
-	switch {
-	case r.record != nil && r.record.IsControl():
-		return "m"
-	case r.inTransaction() && r.outcome() == visibility.Aborted:
-		return "a"
-	}
-	return ""
 }
 
 // bracket shows where the batch of a record begins and ends.

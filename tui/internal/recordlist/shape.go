@@ -3,14 +3,14 @@ package recordlist
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/logs/visibility"
 	"kafsck/logdir"
 	"kafsck/tui/internal/logmap"
 	"kafsck/tui/internal/state"
@@ -20,32 +20,52 @@ import (
 // mapFrom is the height from which a list has room for its map.
 const mapFrom = 12
 
-// shape keeps the map of a list that shows one log.
+// shape keeps the map of one source.
 type shape struct {
 	exploring, explored bool
+	isAnalysing         bool
 	analysis            *incident.Partition // the most complete one so far, or nil
 	around              *logdir.Partition   // the directory of named segments, or nil
 
-	current  *logmap.Map // nil if it is out of date
-	revision int         // of the survey, when current was made
-
-	// reached is the event of the last jump, and reachedRow the row that it has led to.
-	reached    *logmap.Event
-	reachedRow rowID
-	isJumping  bool
+	evidence *logmap.Evidence // nil if it is out of date
+	current  *logmap.Map
+	revision int // of the survey, when current was made
 }
 
-// explored is the result of the task that surveys the log.
-type explored struct{ around *logdir.Partition }
+// explored and analysedLog are the results of the tasks that survey and analyse a log.
+type (
+	explored struct {
+		log    *source
+		around *logdir.Partition
+	}
+	analysedLog struct {
+		log       *source
+		partition *incident.Partition // nil if it could not be read
+	}
+)
 
-// explore starts the survey. It is called once the first records are there, so that they do not wait for it.
+// mapped returns the source whose map is shown, or nil. In a list of lost records, it follows the cursor.
+func (s *listScreen) mapped() *source {
+	if !s.lost {
+		return s.sources[0]
+	}
+	if r := s.selected(); r != nil {
+		return r.source
+	}
+	return nil
+}
+
+// explore starts to read what the map lacks. It waits for the first records, so that they do not wait for it.
 func (s *listScreen) explore(ctl ui.Control) {
-	isStarted := s.shape.exploring || s.shape.explored
-	if s.lost || isStarted || s.sources[0].inBundle() {
+	log := s.mapped()
+	if log == nil || !s.opened {
 		return
 	}
-	s.shape.exploring = true
-	log := s.sources[0]
+	s.findAnalysis(log, ctl)
+	if log.shape.exploring || log.shape.explored || log.inBundle() {
+		return
+	}
+	log.shape.exploring = true
 	inputs := s.session.Source
 	ctl.Run(func(ctx context.Context) any {
 		ui.InBackground(ctx)
@@ -54,50 +74,84 @@ func (s *listScreen) explore(ctl ui.Control) {
 			around = inputs.DirectoryOf(dir)
 		}
 		log.survey.Explore(ctx, around)
-		return explored{around}
+		return explored{log, around}
 	})
+}
+
+// findAnalysis takes the session's analysis of a log. The session keeps only a few, so any other is read again, quickly.
+func (s *listScreen) findAnalysis(log *source, ctl ui.Control) {
+	if log.partition == nil {
+		return
+	}
+	log.shape.take(s.session.Cached(log.partition.index))
+	isMissing := log.shape.analysis == nil && !log.shape.isAnalysing
+	if !isMissing || !s.opened || s.session.SummaryOf(log.partition.index) == nil {
+		return
+	}
+	log.shape.isAnalysing = true
+	ctl.Run(func(ctx context.Context) any {
+		ui.InBackground(ctx)
+		p, _, _ := log.analysed(ctx) // The map does without it, and the verdict reports what cannot be read.
+		return analysedLog{log, p}
+	})
+}
+
+// take keeps an analysis, unless it is nil or has read less than the present one.
+func (s *shape) take(p *incident.Partition) {
+	if p == nil || p == s.analysis {
+		return
+	}
+	if s.analysis == nil || state.UnreadBytes(p) <= state.UnreadBytes(s.analysis) {
+		s.analysis = p
+		s.evidence = nil
+	}
 }
 
 func (s *shape) finishExploring(result explored) {
 	s.explored = true
 	s.around = result.around
-	s.current = nil
+	s.evidence = nil
 }
 
 // Restarted forgets the tasks that were cancelled.
 func (s *listScreen) Restarted() ui.Task {
-	s.shape.exploring = false
-	s.shape.isJumping = false
+	for _, log := range s.sources {
+		log.shape.exploring = false
+		log.shape.isAnalysing = false
+	}
+	s.event.isJumping = false
 	return s.table.Restarted()
 }
 
 // Refresh takes the analysis of the partition when the session has a better one.
-func (s *listScreen) Refresh(ui.Control) ui.Task {
-	if s.lost || s.scope.Partition < 0 {
-		return nil
-	}
-	p := s.session.Cached(s.scope.Partition)
-	if known := s.shape.analysis; p != nil && (known == nil || state.UnreadBytes(p) <= state.UnreadBytes(known)) {
-		s.shape.analysis = p
-		s.shape.current = nil
+func (s *listScreen) Refresh(ctl ui.Control) ui.Task {
+	if log := s.mapped(); log != nil {
+		s.findAnalysis(log, ctl)
 	}
 	return nil
 }
 
-func (s *listScreen) logMap() *logmap.Map {
-	log := s.sources[0]
-	if revision := log.survey.Revision(); s.shape.current == nil || revision != s.shape.revision {
-		e := evidenceOf(log, s.shape.analysis)
-		e.Around = s.shape.around
-		s.shape.current = logmap.New(log.survey, e)
+func (s *source) evidence() *logmap.Evidence {
+	if s.shape.evidence == nil {
+		s.shape.evidence = evidenceOf(s, s.shape.analysis)
+		s.shape.current = nil
+	}
+	return s.shape.evidence
+}
+
+func (s *source) logMap() *logmap.Map {
+	e := s.evidence()
+	if revision := s.survey.Revision(); s.shape.current == nil || revision != s.shape.revision {
+		s.shape.current = logmap.New(s.survey, *e)
 		s.shape.revision = revision
 	}
 	return s.shape.current
 }
 
 // evidenceOf takes nil for a partition whose analysis is not at hand. Its summary still has the losses that a copy holds.
-func evidenceOf(log *source, p *incident.Partition) logmap.Evidence {
-	e := logmap.Evidence{Dir: log.log.Dir(), State: log.state}
+func evidenceOf(log *source, p *incident.Partition) *logmap.Evidence {
+	e := &logmap.Evidence{Dir: log.log.Dir(), Around: log.shape.around, State: log.state}
+	var served visibility.Served
 	addLoss := func(from, to int64, copies []incident.CopyRef) {
 		lost := logmap.LostRange{From: from, To: to, IsHeld: slices.ContainsFunc(copies, log.is)}
 		for _, c := range copies {
@@ -107,6 +161,8 @@ func evidenceOf(log *source, p *incident.Partition) logmap.Evidence {
 	}
 	switch {
 	case p != nil:
+		served = p.Served()
+		e.Changes = p.Changes
 		for l := range incident.Pieces(p.Losses) {
 			switch {
 			case !l.Counts() || l.From == nil:
@@ -126,71 +182,14 @@ func evidenceOf(log *source, p *incident.Partition) logmap.Evidence {
 			addLoss(l.From, l.To, l.Copies)
 		}
 	}
+	e.FindLimits(served)
 	return e
-}
-
-// cursor returns the place of the selected row, or nil.
-func (s *listScreen) cursor() *logmap.Cursor {
-	r := s.selected()
-	if r == nil {
-		return nil
-	}
-	c := &logmap.Cursor{Segment: r.at.segment, Position: r.at.position, Offset: -1}
-	if r.record != nil && r.level == narrate.LevelNone {
-		c.Offset = r.record.Offset
-	}
-	if s.shape.isJumping || r.id() == s.shape.reachedRow {
-		c.Reached = s.shape.reached
-	}
-	return c
-}
-
-func (s *listScreen) eventKeys() []ui.Binding {
-	if s.lost {
-		return nil
-	}
-	return []ui.Binding{
-		ui.Key(")", "next event", "to the map's next event: a leader epoch, a gap, damage, a loss or the high watermark", func(ctl ui.Control) { s.toEvent(1, ctl) }),
-		ui.Key("(", "previous event", "to the map's previous event", func(ctl ui.Control) { s.toEvent(-1, ctl) }),
-	}
-}
-
-func (s *listScreen) toEvent(step int, ctl ui.Control) {
-	m := s.logMap()
-	at := -1
-	if from := s.cursor(); from != nil {
-		at = m.Step(*from, step)
-	}
-	if at < 0 {
-		ctl.Notify("no further event in this direction%s", words.When(!m.IsChecked(), ", but parts of the log are not checked"))
-		return
-	}
-	event := m.Events[at]
-	to := offsetTarget(event.Offset)
-	if event.Kind == logmap.Damage {
-		to = target{logseek.Position.At(event.Position), event.Segment, -1}
-	}
-	ctl.Run(s.jump(0, to, ctl))
-	s.shape.reached = &event
-	s.shape.isJumping = true
-	ctl.Notify("%d/%d: %s", at+1, len(m.Events), event.Text)
-}
-
-// landOnEvent reports whether the rows that have just arrived are those of an event.
-func (s *listScreen) landOnEvent() bool {
-	wasJumping := s.shape.isJumping
-	s.shape.isJumping = false
-	s.shape.reachedRow = rowID{}
-	if r := s.selected(); r != nil && wasJumping {
-		s.shape.reachedRow = r.id()
-	}
-	return wasJumping
 }
 
 // dayOf returns a time on the day that a time of day stands for. That is the day of nearMs, unless the log has that time
 // only on the day after or before.
 func (s *listScreen) dayOf(typed string, nearMs int64) int64 {
-	period, isKnown := s.logMap().Period()
+	period, isKnown := s.sources[0].logMap().Period()
 	if !isKnown || !parse.IsUndated(typed) || nearMs <= 0 {
 		return nearMs
 	}
@@ -204,19 +203,42 @@ func (s *listScreen) dayOf(typed string, nearMs int64) int64 {
 	return nearMs
 }
 
-// withMap adds the map below the head lines, and its legend to the last of them if that has room.
+// withMap adds the map below the head lines. Its legend joins the last of them if that has room, and else gets its own.
 func (s *listScreen) withMap(head []string, w, h int, st *ui.Theme) []string {
-	if s.lost || h < mapFrom {
+	log := s.mapped()
+	if log == nil || h < mapFrom {
 		return head
 	}
-	picture := s.logMap().Draw(w, s.cursor(), st)
+	m := log.logMap()
+	picture := m.Draw(w, s.cursor(), st)
+	entries := picture.Legend
+	if len(m.Events) > 0 {
+		entries = append(entries, st.Key.Render("( )")+st.Dim.Render(" jump"))
+	}
+	if s.lost { // The headline is about all partitions.
+		head = append(head, ui.Cut(visible.Escape(log.label()), w))
+	}
 	last := len(head) - 1
-	keys := words.When(len(s.logMap().Events) > 0, "  "+st.Key.Render("( )")+st.Dim.Render(" jump"))
-	for _, legend := range []string{picture.Legend + keys, picture.Legend} {
-		if room := w - ui.Width(legend); room >= ui.Width(head[last])+2 {
-			head[last] = ui.Fit(head[last], room) + legend
-			break
+	legend := strings.Join(entries, legendGap)
+	if room := w - ui.Width(legend); room >= ui.Width(head[last]+legendGap) {
+		head[last] = ui.Fit(head[last], room) + legend
+	} else {
+		head = append(head, legendLines(entries, w)...)
+	}
+	return slices.Concat(head, picture.Lines, s.longEvent(w, st))
+}
+
+const legendGap = "  "
+
+// legendLines breaks a legend between its entries.
+func legendLines(entries []string, w int) (lines []string) {
+	for _, entry := range entries {
+		last := lists.LastOrNil(lines)
+		if last != nil && ui.Width(*last+legendGap+entry) <= w {
+			*last += legendGap + entry
+		} else {
+			lines = append(lines, entry)
 		}
 	}
-	return append(head, picture.Lines...)
+	return lines
 }

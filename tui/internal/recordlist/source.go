@@ -35,8 +35,9 @@ type source struct {
 	lost      []state.LostRange // the lost ranges that this log holds
 
 	narrowed atomic.Bool // see hides
-	// survey notes what is read, for the map. It is nil unless a list shows all of the log.
+	// survey notes what is read, for the map. It is nil unless a list shows this source. Tasks must not use shape.
 	survey *logmap.Survey
+	shape  shape
 
 	boundsLock sync.Mutex
 	bounds     map[int][]int64 // known frame boundaries by segment, for logs without an index

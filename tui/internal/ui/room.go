@@ -28,6 +28,16 @@ func (c Column) ContentWith(width int) Column {
 	return c
 }
 
+// Fits reports whether a table of w cells and h lines has room for all columns in full.
+func (t *Table) Fits(w, h int) bool {
+	t.measure(t.First, min(t.First+h, t.Len()))
+	needed := t.gutter() - len(columnGap)
+	for _, width := range t.widths {
+		needed += width + len(columnGap)
+	}
+	return needed <= w
+}
+
 // widthsIn returns the width of each column without the details that have no room. It is 0 for one that is left out.
 func (t *Table) widthsIn(room int) []int {
 	widths := slices.Clone(t.widths)

@@ -125,9 +125,22 @@ type Question struct {
 	Prompt string
 	Text   string // the suggested answer
 	Hint   string
+	// History says which earlier answers the up key recalls.
+	History History
 	// Answer receives the typed text. If it returns an error, the error is shown and the prompt stays open.
 	Answer func(text string) error
 }
+
+// History is a list of lines that the user has entered.
+type History uint8
+
+// The histories. Searches and filters share one.
+const (
+	NoHistory History = iota
+	Commands
+	Searches
+	Keys
+)
 
 // Route names a screen without constructing it. Package state declares the types.
 type Route interface{ IsRoute() }
