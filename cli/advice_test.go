@@ -87,7 +87,7 @@ func TestTotalsWithSeveralFaultsInOneLog(t *testing.T) {
 // partition, and holds the last copy of records in six others that need no election.
 func TestLostRecordsAreSavedBeforeAnyStart(t *testing.T) {
 	t.Parallel()
-	expectProse(t, "predict leader --kafka 3.7", "testdata/stopped-holder.tar.zst", 1, `Keep broker 1 stopped.*--keep.*Later: .*start broker 1; save the lost records`)
+	expectProse(t, "predict leader --kafka 3.7", "testdata/stopped-holder.tar.zst", 1, `Keep broker 1 stopped.*--keep.*Later: .*start broker 1; export the kept records`)
 }
 
 // Broker 1 is the best leader of one partition and cannot start because of another.

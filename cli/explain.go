@@ -127,7 +127,7 @@ func explainCode(a *console.App, codes []check.Code, terms []explain.Term) error
 }
 
 func explainMessage(a *console.App, x check.FailedStart) error {
-	next := runbook.AfterMessage("kafsck LOGDIR...", x)
+	next := runbook.AfterMessage(func(paths string) string { return "kafsck " + paths }, x)
 	if a.Quiet {
 		return nil
 	}

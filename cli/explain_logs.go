@@ -82,7 +82,7 @@ func explainLogs(a *console.App, r *request.Request, command string, logs []*ser
 	for _, cut := range answer.Incidents.Cuts {
 		notes = append(notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: "a recovery has cut " + explain.DescribeCut(cut)})
 	}
-	next := runbook.AfterMessage(r.On("LOGDIR...").Command(""), starts...)
+	next := runbook.AfterMessage(func(paths string) string { return r.On(paths).Command("") }, starts...)
 	if a.Quiet {
 		return nil
 	}

@@ -73,7 +73,7 @@ func TestExportCSVIsNotOfferedForARestore(t *testing.T) {
 	t.Parallel()
 	stage, dir := fixture.Unpack(t, "unclean-election/stage-b"), t.TempDir()
 	_, out, _ := kafsck("export", "--lost", "--format", "csv", "--out", filepath.Join(dir, "a.csv"), inFolder(t, "--running", "2", stage))
-	if !strings.Contains(out, "Later: save the lost records") {
+	if !strings.Contains(out, "Later: export the kept records") {
 		t.Errorf("a later step must be an export that can be restored:\n%s", out)
 	}
 	if b, _ := os.ReadFile(filepath.Join(dir, "a.csv")); !strings.HasPrefix(string(b), "\ufeffpartition,") {
@@ -81,7 +81,7 @@ func TestExportCSVIsNotOfferedForARestore(t *testing.T) {
 	}
 	// The name alone selects the format too.
 	_, out, _ = kafsck("export", "--lost", "--out", filepath.Join(dir, "b.csv"), stage)
-	if b, _ := os.ReadFile(filepath.Join(dir, "b.csv")); !strings.HasPrefix(string(b), "\ufeffpartition,") || !strings.Contains(out, "; save the lost records") {
+	if b, _ := os.ReadFile(filepath.Join(dir, "b.csv")); !strings.HasPrefix(string(b), "\ufeffpartition,") || !strings.Contains(out, "; export the kept records") {
 		t.Errorf("the file begins with %.20q, and the output is:\n%s", b, out)
 	}
 }

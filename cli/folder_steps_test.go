@@ -15,7 +15,7 @@ func TestTheExportFollowsTheStart(t *testing.T) {
 	t.Parallel()
 	d := deskWith(t, "unclean-election")
 	const export = "kafsck export --lost --out incident-1/lost.jsonl incident-1"
-	d.expect("kafsck in/stage-b", exit.Findings, "Later: say which brokers were running; start broker 1; save the lost records")
+	d.expect("kafsck in/stage-b", exit.Findings, "Later: say which brokers were running; start broker 1; export the kept records")
 	d.expect("kafsck --full in/stage-b", exit.Findings, "Later: ", "!kafsck export", "!kafsck-restore", "!--before", "!--known")
 	d.expect("kafsck --keep incident-1 --running 2 in/stage-b", exit.Findings, "1. Start broker 1", "!DO NOT START", "in force: --running 2")
 	d.expect("kafsck export -q --lost --out early.jsonl in/stage-b && rm -r in/stage-b && mv in/stage-c in/stage-b", 0)

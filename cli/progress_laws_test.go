@@ -174,7 +174,7 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 	allExported := exported.Has(savedOf(userRecords))
 
 	isExport := func(x steps.Step) bool {
-		titles := []string{"save the lost records", "save the records whose commit marker is lost"}
+		titles := []string{"save the lost records", "export the kept records", "save the records whose commit marker is lost"}
 		return strings.HasPrefix(x.Command, "kafsck export --lost") || (x.IsLater && slices.Contains(titles, x.Title))
 	}
 	isForRestore := func(x steps.Step) bool { return isExport(x) && !savesUnproved(x) }

@@ -76,7 +76,7 @@ func TestQuickAllClear(t *testing.T) {
 	}
 	metrics := filepath.Join(t.TempDir(), "m.prom")
 	code, text, _ := kafsck("--quick", "--metrics", metrics, dir)
-	if code != 0 || !strings.HasPrefix(text, "NOT COMPARED in the parts that were read") || !strings.Contains(text, "would go unseen") {
+	if code != 0 || !strings.HasPrefix(text, "QUICK NO DAMAGE in the parts that were read") || !strings.Contains(text, "would go unseen") {
 		t.Errorf("exit code %d:\n%s", code, text)
 	}
 	if m := contentOf(metrics); !strings.Contains(m, "\nkafsck_quick 1\n") || !strings.Contains(m, "\nkafsck_run_complete 0\n") {

@@ -29,6 +29,7 @@ var synonyms = []synonym{
 	{"t topics include whitelist", "topic", "use --topic"},
 	{"p partitions", "partition", "use --partition"},
 	{"o output output-file outfile", "out", "use --out"},
+	{"o out output", "aside", "kafsck repair epochs PATH --out DIR writes new leader-epoch-checkpoint files to DIR. For any other repair, kafsck repair plan --out FILE saves a plan"},
 	{"o offset", "offsets", "use --offsets A..B, or --last N"},
 	{"c count", "first", "kafsck grep -c '' PATH counts the records, and --first N shows only the first N"},
 	{"m n limit head max-count max-messages", "first", "use --first N"},

@@ -240,7 +240,7 @@ func (lab *browserLab) walkToISRChange(t *testing.T, x *terminal) {
 
 func (lab *browserLab) walkToAborted(t *testing.T, x *terminal) {
 	const truth, part = "transactions/truth.json", "tx-orders-0"
-	x.judged("NOT COMPARED: one replica")
+	x.judged("NO DAMAGE: one replica")
 	x.press("p").sees("1/5")
 	x.press("j").sees("2/5")
 	x.press("j").sees("3/5")

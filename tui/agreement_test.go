@@ -27,7 +27,7 @@ var outcomes = map[string]struct {
 	words []string
 	codes []int
 }{
-	"ok":                 {[]string{"OK", "NOT COMPARED", "DELETED", "BLOCKED"}, []int{0}},
+	"ok":                 {[]string{"OK", "NO DAMAGE", "NOT COMPARED", "DELETED", "BLOCKED"}, []int{0}},
 	"warning":            {[]string{"WARNING"}, []int{1}},
 	"no-leader":          {[]string{"NO LEADER"}, []int{0, 1}},
 	"undetermined":       {[]string{"UNDETERMINED"}, []int{2, 3}},
@@ -135,10 +135,10 @@ func flipBit(t *testing.T, dir string, nth int) {
 	}
 }
 
-// Where the text says NOT COMPARED or DELETED, nothing else may say OK.
+// Where the text says NO DAMAGE or DELETED, nothing else may say OK.
 func TestOneVerdictWithoutAnAllClear(t *testing.T) {
 	for dir, want := range map[string]string{
-		fixture.Unpack(t, "unclean-election/stage-b/broker-1"): "NOT COMPARED ",
+		fixture.Unpack(t, "unclean-election/stage-b/broker-1"): "NO DAMAGE ",
 		fixture.Unpack(t, "deleted/deleted"):                   "DELETED ",
 	} {
 		if got := agreedHeadline(t, dir); !strings.HasPrefix(got, want) {

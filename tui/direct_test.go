@@ -16,7 +16,7 @@ func TestOneLogOpensOnItsRecords(t *testing.T) {
 		if got := selectedOffset(s); got != "0" {
 			t.Errorf("%s opens at offset %s", path, got)
 		}
-		s.keys("esc").sees("NOT COMPARED").keys("r").sees("── offset 0 of")
+		s.keys("esc").matches("NO DAMAGE: one|NOT COMPARED: cluster metadata only").keys("r").sees("── offset 0 of")
 	}
 	if s := opened(t, 80, 24, broker); s.app.at != 0 {
 		t.Errorf("a log directory does not open on the verdict:\n%s", s.view())

@@ -41,7 +41,7 @@ func Steps(t *testing.T, newFolder string, dirs ...string) steps.List {
 	// Whoever browses an intact copy gets no advice about a broker that may be down.
 	notCompared := false
 	for _, statement := range s.app.session.Statements() {
-		notCompared = notCompared || strings.HasPrefix(statement.Text, "NOT COMPARED")
+		notCompared = notCompared || strings.HasPrefix(statement.Text, "NO DAMAGE")
 	}
 	if !list[0].IfDown || !notCompared {
 		s.sees(list[0].Text)

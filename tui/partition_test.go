@@ -462,7 +462,7 @@ func TestRandomKeysOnStories(t *testing.T) {
 // One disk alone: no all-clear over what is not here.
 func TestOneReplicaAlone(t *testing.T) {
 	s := newSim(t, 160, 30, openDir(fixture.Unpack(t, "unclean-election/stage-b/broker-1"))).settle()
-	s.keys("enter").sees("NOT COMPARED: one broker of 2")
+	s.keys("enter").sees("NO DAMAGE: one broker of 2")
 	s.keys("C").sees("broker 2 has a replica")
 	s.keys("esc", "d").sees("fewer than two copies")
 }

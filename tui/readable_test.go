@@ -13,7 +13,7 @@ func TestEscapeGoesBackOneStepAndKeepsThePosition(t *testing.T) {
 	s := opened(t, 80, 24, fixture.Unpack(t, "epoch-history/stage-b/broker-1/epochs-0"))
 	s.sees(" 0%").keys("j", "j", "enter").sees("esc: back to the list")
 	s.keys("esc", "j").sees("── offset 3 of")
-	s.keys("esc").sees("NOT COMPARED").keys("r").sees("── offset 3 of")
+	s.keys("esc").sees("NO DAMAGE").keys("r").sees("── offset 3 of")
 	s.keys("G").sees("100%").keys("?").sees("keys/values/headers")
 }
 

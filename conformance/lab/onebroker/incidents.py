@@ -167,7 +167,7 @@ def long_absence(s: Scene) -> None:
     s.write(s.lab.client(), "brief", 4)
     clean_stop(s)
     time.sleep(10)
-    s.expected_advice = "Deleted keys of brief-0"
+    s.expected_advice = "deleted keys of brief-0"
 
 
 def flipped_bit_with_voter_down(s: Scene) -> None:

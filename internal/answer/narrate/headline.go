@@ -62,7 +62,7 @@ func classHeadline(p *incident.Partition) (Level, string) {
 	case p.Stall != nil:
 		return LevelWarning, blockedWord + ": " + stallSentence(v.Stalls) + "."
 	default:
-		text = v.Word(class) + ": " + v.Headline(class)
+		text = v.HeadlineWord(class) + ": " + v.Headline(class)
 	}
 	if class < verdict.Repairable && v.Uncommitted.Ranges > 0 {
 		text += "; the leader's log lacks " + v.Uncommitted.Phrase("uncommitted ")
@@ -99,7 +99,7 @@ type Headline struct {
 
 // HeadlineOf returns the headline of one class.
 func HeadlineOf(v *verdict.Case, k verdict.Class) Headline {
-	h := Headline{Class: k, Level: ClassLevel(k), Word: v.Word(k), Text: v.Headline(k)}
+	h := Headline{Class: k, Level: ClassLevel(k), Word: v.HeadlineWord(k), Text: v.Headline(k)}
 	if k == verdict.OK && v.Asked.Survey != nil {
 		h.Word, h.Text = askedHeadline(v)
 	}

@@ -21,7 +21,7 @@ func ShortProof(topic string, losses []incident.Loss) Lines {
 		distinctLines("acknowledged", losses, acknowledgement), distinctLines("cause", losses, causeOf), uncountedLines(losses), joinedReaders(losses))
 }
 
-const uncountedLabel = "not counted"
+const uncountedLabel = "may be more"
 
 // uncountedLines says once for each reason why the count of some losses is a lower bound.
 func uncountedLines(losses []incident.Loss) (out Lines) {

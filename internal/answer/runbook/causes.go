@@ -69,7 +69,7 @@ func (r *facts) addCure(s *steps.Step, f *finding.Finding) {
 	case f.Code == finding.FileUnreadable && one.User != "":
 		dirs := r.ownDirs()
 		s.Text = "As root, give the files back to Kafka's user."
-		s.GoOn(words.When(dirs[0] == anyLogDir, "LOGDIR stands for all log directories of the broker."))
+		s.GoOn(r.explainOwnDirs())
 		s.Command = visible.Command(slices.Concat([]string{"chown", "-RH", one.User}, dirs)...) + " && " + visible.Command(slices.Concat([]string{"chmod", "-R", "u+rwX"}, dirs)...)
 		s.OnBroker = true
 	case lacksID && r.isOneDisk() && r.restart.ClusterID == "":

@@ -13,7 +13,6 @@ import (
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -178,7 +177,7 @@ func (r *runbook) awaitSync() {
 		for _, x := range a.Uncompared() {
 			names = append(names, x.Name)
 		}
-		r.addCheck("check the ISR", r.describeLogs(names), "As a user who may see all topics, check that this shows a Leader of %s, and %s in Isr.", words.Few(names, examples), a.Broker.Name).
+		r.addCheck("check the ISR", r.describeLogs(names), "As a user who may see all topics, check that this shows a Leader of %s, and %s in Isr.", partitionsToTest(names), a.Broker.Name).
 			Condition = &decision.Condition{Kind: decision.BackInSync, Partitions: names}
 	}
 	if holed := a.WithHoleInLeader(); len(holed) > 0 && len(a.Stuck()) == 0 {

@@ -83,10 +83,10 @@ func (r *runbook) checkPartitionsLed(b incident.BrokerRef, c decision.Condition)
 		allowed = append(allowed, fmt.Sprintf(`lines with "%s: %s" alone`, words.If(c.Except == decision.OnlyInSync, "Isr", "Replicas"), b.Name))
 	}
 	if len(c.Partitions) > 0 {
-		allowed = append(allowed, words.Few(c.Partitions, examples))
+		allowed = append(allowed, partitionsToTest(c.Partitions))
 	}
 	s := r.addCheck("check that the partitions have leaders", r.describe("--unavailable-partitions"),
-		"%s the offline partitions, as a user who may see all topics.", words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers, list", "List"))
+		"%s the offline partitions, with access to all topics.", words.If(r.Case.Seen.WithoutMetadata, "If there are other brokers, list", "List"))
 	s.GoOn("Go on if it succeeds and lists nothing" + words.Prefixed(" but ", words.List(allowed)) + ". " + otherwiseRecover)
 	if len(c.Nodes) > 0 {
 		s.Instead = []steps.Alternative{{Command: kafkacmd.ListBrokers(),
@@ -128,7 +128,7 @@ func (r *runbook) checkOthersInSync(incident.BrokerRef, decision.Condition) *ste
 
 func (r *runbook) checkAnotherLeads(b incident.BrokerRef, c decision.Condition) *steps.Step {
 	s := r.addCheck("check that another replica leads", r.describeLogs(c.Partitions), "Check who leads the partitions that are fetched again.")
-	s.GoOn(fmt.Sprintf("Go on only if it shows another broker as Leader of %s, and no %s in Isr%s.", words.Few(c.Partitions, examples), b.Name, words.When(c.OutsideELR, " or Elr")))
+	s.GoOn(fmt.Sprintf("Go on only if it shows another broker as Leader of %s, and no %s in Isr%s.", partitionsToTest(c.Partitions), b.Name, words.When(c.OutsideELR, " or Elr")))
 	if r.Case.Seen.WithoutMetadata {
 		s.Instead = []steps.Alternative{{Text: "Only if there is no other replica, repair this one instead:", Command: r.Again("repair")}}
 	}
@@ -137,7 +137,7 @@ func (r *runbook) checkAnotherLeads(b incident.BrokerRef, c decision.Condition) 
 
 func (r *runbook) checkLastCopy(b incident.BrokerRef, c decision.Condition) *steps.Step {
 	s := r.addCheck("check the last in-sync replicas", r.describeLogs(c.Partitions), "Check the partitions of which %s was the last in-sync replica.", b.Label())
-	s.GoOn(`Go on if it shows "Leader: none" or -1 for ` + words.Few(c.Partitions, examples) + ".")
+	s.GoOn(`Go on if it shows "Leader: none" or -1 for ` + partitionsToTest(c.Partitions) + ".")
 	if len(c.Nodes) > 0 {
 		s.GoOn("After this crash, Kafka also waits for " + narrate.Brokers(verdict.BrokerRefs(c.Nodes...)) + " as an eligible leader replica (Elr).")
 	}
@@ -158,14 +158,15 @@ func selecting(partitions []string) []string {
 }
 
 func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.Step {
-	free := "the free space that df shows for " + cmp.Or(r.Metadata.OneDisk.Own[c.LogDir], anyLogDir)
+	copied := "the broker's log directory" + words.When(r.Metadata.OneDisk.Dirs > 1, words.Prefixed(" that was copied to ", c.LogDir))
+	free := "the free space that df shows for " + cmp.Or(r.Metadata.OneDisk.Own[c.LogDir], copied)
 	if bytes, isKnown := r.Metadata.OneDisk.Free[c.LogDir]; isKnown {
 		free = "the " + words.Bytes(bytes) + " that are free"
 	}
 	s := r.addCheck("check the free space", visible.Command(kafkacmd.DescribeLogDirs(fewTopics(c.Partitions))...),
 		"Check that the leaders' logs fit on this disk.")
 	s.GoOn(fmt.Sprintf("Go on only if the size of %s on the leader%s fits into %s, plus what is moved to another disk.",
-		words.Few(c.Partitions, examples), words.When(c.Bytes > 0, ", at least "+words.Bytes(c.Bytes)+","), free))
+		partitionsToTest(c.Partitions), words.When(c.Bytes > 0, ", at least "+words.Bytes(c.Bytes)+","), free))
 	if c.Bytes >= largeRefetch {
 		s.GoOn("To spare the clients, throttle it with leader.replication.throttled.rate and .replicas; kafsck predict catchup on the leader's files prints those commands.")
 	}
@@ -174,14 +175,19 @@ func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.
 
 // keepEnds adds kafsck prestart, whose exit code is always 0.
 func (r *runbook) keepEnds(b incident.BrokerRef, _ decision.Condition) *steps.Step {
-	return r.addPrestart(b, fmt.Sprintf("Go on if it says %q.", AllKept))
+	return r.addPrestart(b, fmt.Sprintf("Go on if it prints %q.", AllKept))
+}
+
+// explainOwnDirs returns the meaning of the placeholder that ownDirs returns, or "" if it returns paths.
+func (r *facts) explainOwnDirs() string {
+	return words.When(!r.Metadata.OneDisk.IsWhole(), "LOGDIR means all the broker's log directories, never copies.")
 }
 
 func (r *runbook) addPrestart(b incident.BrokerRef, afterwards ...string) *steps.Step {
 	dirs := r.ownDirs()
-	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the newest records, which a start can truncate.", b.Label())
+	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the records that a start can truncate.", b.Label())
 	s.GoOn(strings.Join(afterwards, " "))
-	s.GoOn(words.When(dirs[0] == anyLogDir, "LOGDIR is all its log directories, never a copy."))
+	s.GoOn(r.explainOwnDirs())
 	s.Command = cmp.Or(r.Online.Kept.Command, OnPaths(dirs...)("prestart"))
 	s.OnBroker = true
 	return s

@@ -14,6 +14,9 @@ import (
 
 const saveTitle = "save the lost records"
 
+// exportKeptTitle is that of an export from the folder. It follows the start, so it must not read as if nothing was saved before.
+const exportKeptTitle = "export the kept records"
+
 // mayExportLater reports whether the brokers may start before the export, because the folder has the lost records or
 // keepFirst will put them there. The new logs then show what is really missing.
 func (r *runbook) mayExportLater() bool {
@@ -53,7 +56,7 @@ func (r *runbook) awaitsExport() bool {
 // saveAfterStart names the export that save has put off until the start.
 func (r *runbook) saveAfterStart() {
 	if r.exportsLater && r.list.Has(steps.Start) {
-		r.addExport(r.restart.Unsaved, "Save the lost records that the folder has kept.")
+		r.addExport(r.restart.Unsaved, "Export the lost records that the folder has kept.").Title = exportKeptTitle
 	}
 }
 
@@ -114,6 +117,7 @@ func (r *runbook) saveKept() bool {
 		return true
 	}
 	s := r.addExport(nil, "Save the missing records, which the folder has kept."+gradeSentence(x.Gaps))
+	s.Title = exportKeptTitle
 	s.Instead = []steps.Alternative{r.acceptLoss("Or, if the owners of the data give them up for good:", slices.Sorted(maps.Keys(x.Topics())))}
 	return true
 }

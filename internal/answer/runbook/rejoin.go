@@ -29,7 +29,7 @@ func fewLogs(list []verdict.OwnLog) string { return words.Few(starts.Names(list)
 func (r *runbook) rejoin(b incident.BrokerRef) {
 	r.makeRoom(b)
 	r.checkConditions(b, r.judgement().StartConditions()...)
-	r.offerComparison(b)
+	r.offerComparison()
 	disks := r.formatNewDisks(r.toStart)
 	r.keepBeforeStart(b)
 	r.refetchOwn(b)
@@ -45,8 +45,9 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 		return
 	}
 	r.adviseAfterLoss(false)
-	s := r.add(steps.Inspect, "check the start", r.toStart, "Check whether the start truncated anything.")
-	s.GoOn("Add any folder of prestart --out.")
+	s := r.add(steps.Inspect, "check the start", r.toStart, "Check that nothing was truncated.")
+	s.GoOn(words.When(!r.list.Has(steps.Keep), r.explainOwnDirs()))
+	s.GoOn("If prestart had --out DIR, add DIR.")
 	s.Command = r.quickVerdictOn(r.ownDirs())
 	s.OnBroker = true
 	s.Task = new(task.Notice)
@@ -70,16 +71,18 @@ func (r *runbook) keepBeforeStart(b incident.BrokerRef) {
 func (r *runbook) makeRoom(b incident.BrokerRef) {
 	if len(r.Case.Disks.Full) > 0 && r.obstacles().Has(decision.Refetch) {
 		s := r.add(steps.Inspect, "make room", []incident.BrokerRef{b}, "The disk was full, and the refetch brings the deleted segments back. First enlarge the volume, or lower the retention as this shows.")
+		s.GoOn(r.explainOwnDirs())
 		s.Command = OnPaths(r.ownDirs()...)("usage")
 		s.OnBroker = true
 	}
 }
 
 // offerComparison names the compacted logs that may have missed tombstones. An old copy looks the same, so it is optional.
-func (r *runbook) offerComparison(b incident.BrokerRef) {
+func (r *runbook) offerComparison() {
 	if logs := r.judgement().MayHaveMissedTombstones(r.NowMs); len(logs) > 0 {
-		s := r.add(steps.Inspect, "compare the compacted logs", nil, "If %s was down longer than delete.retention.ms, compare the leaders' files.", b.Label())
-		s.GoOn("Deleted keys of " + words.Few(starts.Names(ofUsersFirst(logs)), 1) + " can return. LEADERS are their bundles.")
+		s := r.add(steps.Inspect, "compare the compacted logs", nil,
+			"After an outage longer than delete.retention.ms, deleted keys of %s can return. Compare:", words.Few(starts.Names(ofUsersFirst(logs)), 1))
+		s.GoOn("LEADERS are copies of the leaders' files.")
 		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("", r.Lasting...)
 		s.Optional = true
 		s.Task = new(task.Notice)

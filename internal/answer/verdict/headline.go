@@ -108,6 +108,17 @@ func (c *Case) Word(k Class) string {
 	return c.Quick.Word(k.Word())
 }
 
+// HeadlineWord is Word, but says what one broker's disk does show. Only its comparison with the others is missing.
+func (c *Case) HeadlineWord(k Class) string {
+	isOneDisk := c.LacksReplicas() && c.History == nil && c.Asked.Survey == nil
+	judgesDamage := !c.LossOnly && !c.Omitted.Prestart
+	isClear := k == OK && c.Class() == OK
+	if isClear && isOneDisk && judgesDamage {
+		return c.Quick.Word("NO DAMAGE")
+	}
+	return c.Word(k)
+}
+
 // Headline returns the sentence that follows the status word, such as "LOST", in the headline of a class.
 func (c *Case) Headline(k Class) string {
 	n := c.headed(k)

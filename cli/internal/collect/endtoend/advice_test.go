@@ -14,9 +14,9 @@ func TestSuggestedCommandsFitBundles(t *testing.T) {
 	stage := fixture.Unpack(t, "unclean-election/stage-b")
 	kafsck(t, collectAll(t, stage)).want(t, 1, "$ kafsck --keep", "; collect the ends of the logs")
 	kafsck(t, "--json", "--keep", filepath.Join(t.TempDir(), "incident-1"), "--running", "2", collectAll(t, stage, "--quick")).want(t, 1, "On broker 1, with a copy", "kafsck collect "+stage+"/broker-1 --tails")
-	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "start broker 1; save the lost records")
+	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "start broker 1; export the kept records")
 	bundles := collectAll(t, stage, "--with-records")
-	kafsck(t, bundles).want(t, 1, "start broker 1; save the lost records")
+	kafsck(t, bundles).want(t, 1, "start broker 1; export the kept records")
 	kafsck(t, "history", bundles).want(t, 1, "From 3 bundles")
 
 	write(t, stage+"/broker-2/unclean-demo-0/leader-epoch-checkpoint", make([]byte, 20))
