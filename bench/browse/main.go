@@ -131,7 +131,7 @@ func batches(command []string, judged bool) (*terminal, error) {
 		return nil, err
 	}
 	if judged {
-		if _, err := t.until("the verdict", 5*time.Minute, t.shows("nothing is lost")); err != nil {
+		if _, err := t.until("the verdict", 5*time.Minute, func() bool { return t.shows("nothing is damaged")() && t.idle() }); err != nil {
 			return nil, err
 		}
 	}
