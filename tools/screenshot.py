@@ -1,4 +1,4 @@
-"""Photograph the browser on a recorded incident. Usage: screenshot.py KAFSCK OUT.svg (needs tmux and zstd)."""
+"""Photograph the browser on the demo's incident. Usage: screenshot.py KAFSCK OUT.svg (needs tmux)."""
 
 import io
 import subprocess
@@ -11,7 +11,6 @@ from rich.console import Console
 from rich.text import Text
 
 COLUMNS, ROWS = 110, 26
-RECORDING = Path(__file__).resolve().parent.parent / "testdata/fixtures/busy.tar.zst"
 
 # Rich's own template loads a web font; this one needs no network.
 TEMPLATE = """<svg xml:space="preserve" viewBox="0 0 {width} {height}" xmlns="http://www.w3.org/2000/svg">
@@ -36,18 +35,18 @@ def capture(kafsck: str, work: str) -> str:
                 return screen
         sys.exit(f"the browser never showed {text!r}:\n{screen}")
 
-    subprocess.check_output(["tar", "--zstd", "-xf", RECORDING, "--strip-components=1", "busy/incident"], cwd=work)
+    subprocess.check_output([kafsck, "demo", "--extract", "incident"], cwd=work)
     tmux("new-session", "-d", "-x", str(COLUMNS), "-y", str(ROWS), kafsck, "tui", "--theme", "dark", "incident")
     try:
         wait_for("LOST")
-        tmux("send-keys", ":partition ledger-0", "Enter")
-        wait_for("› ledger-0")
-        tmux("send-keys", "r")
+        tmux("send-keys", "Enter")
+        wait_for("› unclean-demo-0")
+        tmux("send-keys", "Enter")
         wait_for("all checked")
-        tmux("send-keys", "g")
-        wait_for("offset 0 of")
-        tmux("send-keys", ")")
-        return wait_for("the leader lacks offsets")
+        tmux("send-keys", "95G")
+        wait_for("offset 95 of")
+        tmux("send-keys", "n")
+        return wait_for("The leader lacks this record")
     finally:
         tmux("kill-session")
 
