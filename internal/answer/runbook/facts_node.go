@@ -103,7 +103,7 @@ func (r *facts) showsLoss() bool {
 	return r.Case.Truncated > 0 || r.Case.Seen.Unclean+len(r.restart.ToSave) > 0 || len(r.Case.Events()) > 0
 }
 
-// appliesPlan reports whether a plan has to be applied. One that is only shown does not, if the start or a refetch does its work.
+// appliesPlan is needsPlan for one node, where the judgement of each log decides. A plan that is only shown is not applied, if the start or a refetch does its work.
 func (r *facts) appliesPlan() bool {
 	isAskedFor := r.Planned.hasWork() && (r.Planned.File != "" || len(r.Planned.Flags) > 0)
 	return isAskedFor || r.obstacles().Has(decision.Repair)

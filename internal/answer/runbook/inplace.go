@@ -131,7 +131,8 @@ func lowersWatermark(p *repair.Plan) bool {
 	return slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && !a.Confirm })
 }
 
-// Steps returns what remains to be done. waiting are the actions that the operator may still allow.
+// Steps returns what remains to be done. waiting are the actions that the operator may still allow. Its order differs from that of
+// repairAlone, because it also weighs what this run has kept and applied. A start passes the same gate.
 func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 	r := x.newRunbook()
 	if list := r.forOwnEmptyDisk(); list != nil {
@@ -157,9 +158,9 @@ func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 	case r.holdForMissing():
 	case !x.startOwn(r):
 		if x.Done == nil && x.Rest == "" && !r.rejoinsAlone() {
-			if list := Steps(x.State); !r.leavesQuestionToFolder(list) {
-				return list
-			}
+			s := x.State
+			s.isForRepair = true
+			return Steps(s)
 		}
 		r.list = ToVerdict(x.Commands)
 	}

@@ -19,7 +19,7 @@ const smallLimit = 16 << 20
 
 // keepPhase ends when the folder or an export has every record that a later step can destroy. keepFirst adds its first
 // steps, which put those records into the folder.
-var keepPhase = phase{(*runbook).save, (*runbook).saveDeleted, always((*runbook).saveStrays)}
+var keepPhase = phase{(*runbook).referToVerdict, (*runbook).save, (*runbook).saveDeleted, always((*runbook).saveStrays)}
 
 // mayDestroy reports whether a step changes a broker's files, or leads to one that does. Collecting records is included,
 // because the folder asks for exactly those that it has to keep.
@@ -38,7 +38,8 @@ func (r *runbook) keepFirst() (ends bool) {
 	isClosingCheck := !r.Folder.isOnDisk() && r.check() != nil && !r.list.Has(steps.Stop, steps.Repair, steps.Start, steps.Elect)
 	isPartial := len(r.Unfinished) > 0 || r.Unfiltered != ""
 	changesNoRecord := r.needsNoFolder() || (r.onlyQuorum && !r.FolderExists)
-	if isPartial || isClosingCheck || changesNoRecord {
+	isKeptElsewhere := changesNoRecord || r.isLeftToVerdict
+	if isPartial || isClosingCheck || isKeptElsewhere {
 		return false
 	}
 	at := slices.IndexFunc(r.list, func(s steps.Step) bool { return mayDestroy(s) && !(r.exportsKept && s.Kind == steps.Save) })

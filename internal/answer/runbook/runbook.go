@@ -95,6 +95,9 @@ type State struct {
 	Elections *Elections
 	// Resets are the resets of consumer groups; see ForGroups.
 	Resets steps.List
+
+	// isForRepair is set if kafsck repair PATH prints the steps of the verdict.
+	isForRepair bool
 }
 
 // StateOf returns the state of open inputs, given the verdict on them.
@@ -137,6 +140,8 @@ type runbook struct {
 	onlyQuorum bool
 	// wait begins as State.Wait. A stage can learn of further brokers that may be down, or that no other disk is needed.
 	wait verdict.Wait
+	// isLeftToVerdict is set if the list ends with the verdict, before any step that can destroy a record.
+	isLeftToVerdict bool
 	// toStart are the brokers that are down or have to be.
 	toStart []incident.BrokerRef
 }

@@ -18,10 +18,21 @@ func (r *runbook) mustAskWhoRuns() bool {
 	return len(r.Unsure) > 0 && len(r.Down) == 0 && len(r.toStart)+len(r.restart.Dead) > 0
 }
 
-// leavesQuestionToFolder reports whether a list starts a broker before the incident's folder has asked which brokers run.
-// A repair in place opens no folder, so it must leave that start to the verdict.
-func (r *runbook) leavesQuestionToFolder(list steps.List) bool {
-	return r.mustAskWhoRuns() && list.Has(steps.Keep) && list.Has(steps.Start)
+// leavesStartToVerdict reports whether records have to be kept before a start, and the incident's folder has to ask which brokers
+// run. A repair in place opens no folder.
+func (r *runbook) leavesStartToVerdict() bool {
+	isStartNext := !r.waitsForEvidence() && !r.needsPlan()
+	return r.isForRepair && isStartNext && r.mustAskWhoRuns() && len(r.unkept()) > 0
+}
+
+// referToVerdict then ends the list with the verdict, whose steps keep those records.
+func (r *runbook) referToVerdict() (ends bool) {
+	if !r.leavesStartToVerdict() {
+		return false
+	}
+	r.list = append(r.list, ToVerdict(r.Commands)...)
+	r.isLeftToVerdict = true
+	return true
 }
 
 // askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. Without a folder,
