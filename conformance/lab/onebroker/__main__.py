@@ -11,7 +11,7 @@ from kafkalab import Cluster
 from secured import Security
 from zookeeper import ZooKeeperCluster
 
-from onebroker import asked_incidents, incidents, patched
+from onebroker import asked_incidents, incidents, moved, patched
 from onebroker.asking import AskingOperator
 from onebroker.operator import Operator
 from onebroker.scene import SICK, Scene
@@ -112,7 +112,7 @@ def main(kafsck: str, libs: str, work: str, port: str, *words: str) -> None:
     elif "--two-disks" in words:
         chosen = asked_incidents.WITH_TWO_DISKS
     elif "--ask" in words and "--controller" in words:
-        chosen = [*asked_incidents.WITH_CONTROLLER, *chosen]
+        chosen = [*asked_incidents.WITH_CONTROLLER, *moved.WITH_CONTROLLER, *chosen]
     elif "--ask" in words and chosen is incidents.WITH_KRAFT:
         chosen = [*incidents.ONLY_ASKED, *chosen]
     faults = [fault for word in words if "--ask" in words for fault in patched.BY_FLAG.get(word, [])]
