@@ -9,8 +9,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/ownfiles"
 	"kafsck/internal/base/steps"
+	"kafsck/internal/logs/ownfiles"
 	"kafsck/logdir"
 )
 

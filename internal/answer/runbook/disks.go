@@ -127,8 +127,8 @@ type Room struct {
 	Unneeded int64
 	Move     string
 	// Own is the size of kafsck's own backups and kept ends that may be moved.
-	Own int64
-	Limits   []Limit
+	Own    int64
+	Limits []Limit
 	// Short is set if Unneeded and Limits together free too little space.
 	Short bool
 	// Foreign is the size of the files that are not Kafka's, if they take most of a disk.

@@ -21,9 +21,9 @@ type Asked struct {
 	// NotOnDisk are the partitions that the cluster assigns to the broker, and that have no directory among the inputs.
 	NotOnDisk []string
 	// Offline are the partitions of a running broker that lie in a log directory which it has taken offline.
-	Offline  []string
+	Offline []string
 	// Backups are those of kafsck repair on a running broker, with the moved logs that lie on other disks.
-	Backups []ownfiles.Entry
+	Backups  []ownfiles.Entry
 	Replicas []AskedReplica
 }
 
