@@ -169,10 +169,10 @@ func (w *dirPlanner) patchedSegments(edit *logedit.Result) (edits []plan.Edit, a
 // checkFit compares a planned segment with the files that the directory has for it. The second segment, if any, is the next one.
 func (w *dirPlanner) checkFit(planned []logedit.Segment) (fit.Result, error) {
 	content, err := assemble.Join(w.Ranges(planned[0].Pieces))
-	defer content.Close()
 	if err != nil {
 		return fit.Result{}, err
 	}
+	defer content.Close()
 	dir := new(*w.dir)
 	dir.Segments = lists.Filter(w.dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.NoSuffix })
 	files := rofs.Sections{planned[0].Name: io.NewSectionReader(content, 0, content.Size)}

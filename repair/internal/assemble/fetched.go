@@ -64,14 +64,15 @@ type Joined struct {
 	Size  int64
 }
 
-// Join opens the files of some ranges, none of which is in a bundle. The caller closes the result, even after an error.
+// Join opens the files of some ranges, none of which is in a bundle.
 func Join(ranges []FileRange) (*Joined, error) {
 	j := &Joined{files: map[*logdir.File]rofs.File{}}
 	for _, x := range ranges {
 		if j.files[x.File] == nil {
 			f, err := x.File.Open()
 			if err != nil {
-				return j, fmt.Errorf("%s: %w", x.File.Path, err)
+				j.Close()
+				return nil, fmt.Errorf("%s: %w", x.File.Path, err)
 			}
 			j.files[x.File] = f
 		}
