@@ -81,3 +81,11 @@ func TestAStuckReplicaLeadsToItsLeader(t *testing.T) {
 	p.StuckAt = new(int64(400))
 	b.expect("verdict --quick", 2, "Not catching up: orders-1 .it stays at offset 400, and broker 1 leads", "LEADER_DIR BACKUP", backup, "!--confirm refetch")
 }
+
+func TestADamagedLeaderHasLostNothingBesideInSyncReplicas(t *testing.T) {
+	b := newAskedBroker(t).own()
+	b.flipBit()
+	b.start()
+	b.Partitions["orders-1"].Leader = 2
+	b.expect("verdict", 1, "DAMAGED", "Stop broker 2", "!LOST")
+}

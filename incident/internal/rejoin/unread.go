@@ -28,7 +28,7 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 			f.Severity = finding.Damage
 		}
 	}
-	if p.Ruling.Basis == model.LeaderByCluster { // the leader has shown what it has
+	if p.Ruling.Outline != nil { // the leader has shown what it has
 		return
 	}
 	own := p.Ruling.LeaderCopy
