@@ -89,3 +89,14 @@ func TestADamagedLeaderHasLostNothingBesideInSyncReplicas(t *testing.T) {
 	b.Partitions["orders-1"].Leader = 2
 	b.expect("verdict", 1, "DAMAGED", "Stop broker 2", "!LOST")
 }
+
+func TestDoneNamesWhatNoRestoreCouldSend(t *testing.T) {
+	b := newAskedBroker(t).own()
+	b.start()
+	receipt := filepath.Join(t.TempDir(), "lost.jsonl.receipt")
+	write(t, receipt, `{"type":"kafsck-restore-receipt","version":1,"clusterId":"`+b.ClusterID+`"}
+{"type":"partition","topic":"orders","partition":1,"ranges":[{"from":490,"to":500,"epochs":[0],"grade":"yes","saved":"no-copy","complete":true}]}
+{"type":"summary","partitions":1}
+`)
+	b.expect("verdict --known "+receipt, 0, "^DONE", "no intact copy had them: offsets 490–499 of orders-1")
+}

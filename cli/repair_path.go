@@ -312,7 +312,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		ctx = a.Committed(ctx)
 		for i, left := range guide.Done.NotDone {
 			if slices.Contains(needless, left.ID) {
-				guide.Done.NotDone[i].Why = "its partition is fetched again instead, as the steps say"
+				guide.Done.NotDone[i].Why = "that part of the log is fetched again instead, from the leader"
 			}
 		}
 		offered = slices.DeleteFunc(offered, (*repair.Action).Carried)

@@ -106,7 +106,7 @@ func TestAdviceFollowsKafka(t *testing.T) {
 	})
 	t.Run("a partition listed twice", func(t *testing.T) { // nothing fails
 		f := only(t, checked(t, incident.Options{}, below(cases, "BR-41d")), "recovery-point-file-malformed")
-		if !strings.HasPrefix(f.Next, "This is harmless") || strings.Contains(f.Next, "Empty") {
+		if !strings.Contains(f.Next, "one line per partition") || strings.Contains(f.Next, "Empty") {
 			t.Errorf("%+v", f)
 		}
 	})

@@ -16,14 +16,14 @@ func besideRunningLeader(p *incident.Partition) (own *incident.Copy, why string)
 		return nil, ""
 	}
 	if isLeaderUnread(p) {
-		return live[0], "the leader's epochs and offsets (" + p.Ruling.Why + ")"
+		return live[0], "the epochs and offsets of the leader, " + p.Ruling.Leader.Label()
 	}
-	return live[0], "this replica, which is in sync (" + p.Ruling.Why + ")"
+	return live[0], "which is in sync with the leader, " + p.Ruling.Leader.Label()
 }
 
 // isLeaderUnread reports whether no log among the inputs has the batches that have replaced the lost ones.
 func isLeaderUnread(p *incident.Partition) bool {
-	return p.Ruling.Basis == incident.LeaderByCluster && p.Asked.Outcome != incident.AskedSynced
+	return p.Ruling.Basis == incident.LeaderByCluster && p.Asked != nil && p.Asked.Outcome != incident.AskedSynced
 }
 
 // describeRunningLeader replaces what the broker's own metadata say about the leader.

@@ -11,8 +11,11 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // comparison is one replica, and the state of its partition.
@@ -75,11 +78,25 @@ func Report(opt *model.Options, p *model.Partition) {
 		p.Findings = append(p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),
 			Summary: fmt.Sprintf("it has the topic id %s, and the cluster has %s, so the broker never fetches this partition", p.TopicID, c.State.TopicID)})
 	}
+	c.NeverSaved = c.neverSaved()
 	if c.Outcome.HasLeader() {
 		c.compareStart()
 		c.excuseLeadersGaps()
 		c.IsKept = slices.ContainsFunc(c.own.Log.Partition.Prestart, c.hasTruncatedPart)
 	}
+}
+
+// neverSaved returns the lost offsets that a restore could not send. The files that showed them may be gone by now.
+func (c *comparison) neverSaved() (list []replica.Span) {
+	for _, file := range c.opt.Known.Of(c.p.Cluster.ID, c.p.TopicID, c.p.Name) {
+		for _, r := range file.Ranges {
+			isBounded := r.From != nil && r.To != nil
+			if isBounded && r.Receipt != nil && r.Receipt.Saved == receipt.NoCopy {
+				list = append(list, replica.Span{From: *r.From, To: *r.To})
+			}
+		}
+	}
+	return spans.Merge(list)
 }
 
 func (c *comparison) outcome() model.Outcome {

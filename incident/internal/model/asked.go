@@ -66,6 +66,8 @@ type Asked struct {
 	LeaderLacks []replica.Span
 	// AtRisk are the lost offsets that a start removes from this disk, because neither a kept end nor a backup has them.
 	AtRisk []AtRisk
+	// NeverSaved are the lost offsets that a receipt of --known lists as in no intact copy.
+	NeverSaved []replica.Span
 	// HadUncleanElection is set if the metadata show one, of whose loss this disk has no trace.
 	HadUncleanElection bool
 	// IsKept is set if a file of kafsck prestart has [From, End).

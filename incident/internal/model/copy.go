@@ -136,9 +136,6 @@ func Logs(copies []*Copy) []*replica.Log {
 // file returns the path that identifies the copy. That is its directory, or its first file if the copy consists of
 // files set aside inside a directory.
 func (c *Copy) file() string {
-	if c.State == replica.Prestart && c.Log.Partition.Origin != nil && c.Log.Partition.Origin.IsMoved {
-		return c.Log.Partition.Origin.Path
-	}
 	if c.State.IsSetAside() && len(c.Log.Segments) > 0 {
 		return c.Log.Segments[0].Log.Path
 	}

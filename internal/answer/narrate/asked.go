@@ -79,6 +79,8 @@ func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 		say(covered(v), "The leader's log covers the offsets that this broker lacks in %s.", ledBy)
 	}
 	say(lists.Without(a.With(incident.AskedCatchingUp), func(x verdict.AskedReplica) bool { return x.State.StuckAt != nil }), "Still catching up: %s.", distance)
+	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return len(x.NeverSaved) > 0 }),
+		"Not restored, because no intact copy had them: %s. Replay those records from upstream.", neverSaved)
 	say(a.Stuck(), "Not catching up: %s.", stuck)
 	say(a.WithHoleInLeader(), "The leader itself lacks offsets, which a refetch cannot bring: %s.", hole)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.HadUncleanElection }),
@@ -154,6 +156,14 @@ func distance(x verdict.AskedReplica) string {
 		return x.Name + " (" + words.Quantity(behind, "offset") + " behind)"
 	}
 	return x.Name + " (about to join the ISR)"
+}
+
+func neverSaved(x verdict.AskedReplica) string {
+	var ranges []string
+	for _, s := range x.NeverSaved {
+		ranges = append(ranges, words.Offsets(s.From, s.To))
+	}
+	return words.Few(ranges, 3) + " of " + x.Name
 }
 
 func stuck(x verdict.AskedReplica) string {

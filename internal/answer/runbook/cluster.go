@@ -112,6 +112,9 @@ func (r *runbook) exportLost() {
 func (r *runbook) restoreAndCheck() {
 	r.restore()
 	s := r.add(steps.Inspect, "check the start", nil, "See whether anything is left to do.")
+	if r.hasUnsaved() {
+		s.Text = "The kept ends or a backup have the lost records. Get the steps that export them, and send them again."
+	}
 	s.Command = r.afterStartCommand()
 }
 

@@ -82,7 +82,10 @@ func isTruncatedEnd(x *incident.Partition, c *incident.Copy) bool {
 		return false
 	}
 	return slices.ContainsFunc(x.ReadableLive(), func(now *incident.Copy) bool {
-		return now.Broker == c.Broker && (now.Log.LogEndOffset < c.Log.LogEndOffset || now.Log.DivergesFrom(c.Log))
+		// The end of a log with a hole lacks the batches that a repair has put back, so only its last one is compared.
+		last := c.Log.LogEndOffset - 1
+		isReplaced := now.Log.DivergesFrom(c.Log) && now.EpochAt(last) != c.EpochAt(last)
+		return now.Broker == c.Broker && (now.Log.LogEndOffset <= last || isReplaced)
 	})
 }
 

@@ -340,7 +340,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		for _, d := range a.Copies {
 			row("taken from", "%s", visible.Escape(d))
 		}
-		row("compared with", "%s, %s", visible.Escape(a.Dir), p.Why)
+		row("compared with", "%s%s", words.When(a.Dir != "", visible.Escape(a.Dir)+", "), p.Why)
 		if p.Records > 0 {
 			count := func(label string, n int64, meaning string) {
 				if n > 0 {

@@ -308,6 +308,9 @@ func (t *RepairPlan) costLines(cost *planverdict.RepairCost) (out page.Lines) {
 	if !cost.Drops {
 		out.Add(alreadyLost(cost)...)
 	}
+	if !cost.Drops && cost.HasGone() && t.Scope.Metadata.OneDisk.Survey != nil {
+		out.Wrap("  ", "A repair reads no export, and no file of kafsck prestart. The verdict may find those records there.")
+	}
 	if apart := cost.Dropped.Apart(); apart != "" {
 		out.Wrap("  ", "Also deleted: "+apart+".")
 	}
