@@ -100,3 +100,17 @@ func TestDoneNamesWhatNoRestoreCouldSend(t *testing.T) {
 `)
 	b.expect("verdict --known "+receipt, 0, "^DONE", "no intact copy had them: offsets 490–499 of orders-1")
 }
+
+func TestATieredReplicaNeedsItsRemoteEpochs(t *testing.T) {
+	b := newAskedBroker(t).own()
+	log := filepath.Join(b.dir, "orders-1")
+	for _, file := range glob(t, log, "00000000000000000000.*") {
+		must(t, os.Remove(file))
+	}
+	epochs := filepath.Join(log, "leader-epoch-checkpoint")
+	_, local, _ := kafsck("repair", "epochs", log, "--out", "-")
+	write(t, epochs, strings.Replace(local, " 0\n", " 134\n", 1))
+	b.start()
+	b.Partitions["orders-1"].Settings.IsTiered = true
+	b.expect("verdict", 1, "lacks the epochs of offsets 0–133", "!DONE")
+}

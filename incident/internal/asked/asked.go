@@ -81,6 +81,7 @@ func Report(opt *model.Options, p *model.Partition) {
 	c.NeverSaved = c.neverSaved()
 	if c.Outcome.HasLeader() {
 		c.compareStart()
+		c.compareRemoteEpochs()
 		c.excuseLeadersGaps()
 		c.IsKept = slices.ContainsFunc(c.own.Log.Partition.Prestart, c.hasTruncatedPart)
 	}

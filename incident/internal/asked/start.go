@@ -54,3 +54,22 @@ func (c *comparison) lateStart(from, to int64) finding.Finding {
 	return finding.Finding{Code: finding.OldestSegmentRemoved, Severity: finding.Warning, Count: 1, At: at, Next: check.Next(finding.OldestSegmentRemoved),
 		Summary: fmt.Sprintf("it lacks %s, which the leader, broker %d, has; the topic's retention does not explain that", words.Offsets(from, to), c.State.Leader)}
 }
+
+// compareRemoteEpochs reports a tiered replica whose epochs begin after the leader's log. Kafka empties that file if a
+// follower truncates into its remote part.
+func (c *comparison) compareRemoteEpochs() {
+	const code = finding.OldestSegmentRemoved // only a refetch brings those epochs back
+	own := c.own.Log.Checkpoint
+	isTiered := c.State.Settings != nil && c.State.Settings.IsTiered
+	hasLeadersHistory := c.Outcome == model.AskedSynced || c.Outcome == model.AskedFollows
+	isComparable := c.opt.Files && hasLeadersHistory && len(own) > 0
+	if !isTiered || !isComparable {
+		return
+	}
+	if from := c.State.Log.Start; own[0].StartOffset > from {
+		c.own.AtStart = max(c.own.AtStart, model.KeepsHole)
+		c.p.Findings = lists.Without(c.p.Findings, func(f finding.Finding) bool { return f.Code == finding.EpochFileLacksRemote })
+		c.p.Findings = append(c.p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),
+			Summary: "leader-epoch-checkpoint lacks the epochs of " + words.Offsets(from, own[0].StartOffset) + ", so this broker deletes those remote segments once it leads"})
+	}
+}
