@@ -46,7 +46,8 @@ func TestDoneNamesTheBackup(t *testing.T) {
 	backup := b.moveAside("")
 	b.refetch(everySegment)
 	b.expect("verdict --quick", 0, "^QUICK DONE", "Backup: "+backup, "Delete it only once this says DONE", "!You may delete", "!1\\. ")
-	b.expect("verdict", 0, "^DONE", "Backup: "+backup, "You may delete it now")
+	const withoutMovedLog = "4,597 batches"
+	b.expect("verdict", 0, "^DONE", withoutMovedLog, "Backup: "+backup, "You may delete it now")
 	b.expect("verdict --json", 0, `"type":"backup"`)
 }
 
