@@ -1,6 +1,6 @@
 """python3 survey.py KAFSCK-RESTORE LIBS WORK PORT
 
-Asks a live cluster what kafsck --bootstrap-server asks, in three states, and compares the answers with what was done to it.
+Asks a live cluster what kafsck --bootstrap-server asks, in four states, and compares the answers with what was done to it.
 The brokers' request logs have to show that each kind of request has succeeded. The answers go to WORK/answers.jsonl."""
 
 import json
@@ -50,6 +50,19 @@ class Surveyor:
 def want(got: Json, **fields: object) -> None:
     """A field that is wanted as None has to be absent or null."""
     assert {name: got.get(name) for name in fields} == fields, (fields, got)
+
+
+def stuck_follower(lab: Cluster, surveyor: Surveyor) -> None:
+    """The leader's only batch is damaged, so its follower cannot fetch it."""
+    lab.create("stuck", {0: [1, 2]})
+    lab.stop(2)
+    lab.produce("stuck", "lost-", 1)
+    with next(Path(lab.node_dir(1)).glob("*/stuck-0/*.log")).open("r+b") as log:
+        log.seek(-3, 2)
+        log.write(b"!")
+    lab.start(2)
+    lab.until("the answer to show no progress", lambda: surveyor.ask(2, {})["Partitions"]["stuck-0"].get("StuckAt") == 0, PATIENCE)
+    lab.call("deleteTopic", topic="stuck")
 
 
 def stopped_leader(lab: Cluster, surveyor: Surveyor) -> None:
@@ -125,7 +138,7 @@ def main(program: str, libs: str, work: str, port: str) -> None:
     lab = LoggingCluster(work, libs, nodes=[1, 2], port=int(port), dirs=2, controller=9, dynamic=True, config=config, quiet=True)
     try:
         lab.up()
-        for state in (stopped_leader, no_leader, offline_directory):
+        for state in (stuck_follower, stopped_leader, no_leader, offline_directory):
             state(lab, Surveyor(program, lab))
     finally:
         lab.down()

@@ -59,7 +59,7 @@ func (c *comparison) lateStart(from, to int64) finding.Finding {
 // follower truncates into its remote part.
 func (c *comparison) compareRemoteEpochs() {
 	const code = finding.OldestSegmentRemoved // only a refetch brings those epochs back
-	own := c.own.Log.Checkpoint
+	own := c.own.Log.Credible()
 	isTiered := c.State.Settings != nil && c.State.Settings.IsTiered
 	hasLeadersHistory := c.Outcome == model.AskedSynced || c.Outcome == model.AskedFollows
 	isComparable := c.opt.Files && hasLeadersHistory && len(own) > 0
