@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from onebroker import conditions
+from onebroker import conditions
 from onebroker.scene import REPLICATED, SICK, SOLO, Scene
 
 OTHERS = (1, 3)
@@ -177,7 +178,13 @@ def flipped_bit_with_voter_down(s: Scene) -> None:
         s.start(1)
         s.wait_in_sync()
 
+    def shows_lag() -> bool:
+        words = ["--bootstrap-server", s.lab.bootstrap(), "describe", "--replication"]
+        following = conditions.following(conditions.output(s, "kafka-metadata-quorum.sh", words))
+        return following == {SICK, 3}
+
     s.lab.stop(1)
+    s.lab.until("the stopped voter lags", shows_lag, 120, 2)  # an idle quorum writes only two records a second
     flipped_bit(s)
     s.remedies["quorum-stands"] = start_voter
 
