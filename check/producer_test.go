@@ -35,6 +35,7 @@ func raisedBy(t *testing.T, spec string, s check.Subject, nowMs int64) string {
 func TestProducers(t *testing.T) {
 	const day = 24 * 3600 * 1000
 	first := "batch pid=1 pepoch=3 seq=0 records=10 ; "
+	restored := "batch pid=4505461433418102 pepoch=0 "
 	for name, c := range map[string]struct{ spec, want string }{
 		"in line":                   {first + "batch pid=1 pepoch=3 seq=10", ""},
 		"a gap":                     {first + "batch pid=1 pepoch=3 seq=12", "warning sequence-gap×1"},
@@ -51,6 +52,8 @@ func TestProducers(t *testing.T) {
 		"and back":                  {first + "batch pid=1 pepoch=2 seq=0 ; batch pid=1 pepoch=3 seq=10", "damage producer-epoch-regression×1"},
 		"no sequence":               {first + "batch pid=1 pepoch=3 seq=-1 ; batch pid=1 pepoch=3 seq=-1", ""},
 		"forgotten after a day":     {first + fmt.Sprintf("batch pid=1 pepoch=3 seq=99 ts=%d", logtest.T0+2*day), ""},
+		"a second restore":          {restored + "seq=0 records=10 ; " + restored + "seq=0 records=10", ""},
+		"a restore that repeats":    {restored + "seq=0 records=10 ; " + restored + "seq=5 records=5", "warning sequence-repeat×1"},
 		"offsets are missing":       {first + "batch base=20 pid=1 pepoch=3 seq=20", "damage offset-gap×1"},
 		"bytes cannot be read":      {first + "batch pid=1 pepoch=3 seq=10 ; batch pid=1 pepoch=3 seq=11 ; damage batch=1 field=payload flip=9", "damage batch-crc-mismatch×1"},
 		"same epoch after a marker": {"batch pid=1 pepoch=3 seq=0 txn ; marker commit pid=1 pepoch=3 coordinator=5 ; batch pid=1 pepoch=3 seq=1 txn ; marker commit pid=1 pepoch=3 coordinator=5", ""},

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
+	"kafsck/internal/base/producerids"
 	"kafsck/internal/base/words"
 	"kafsck/replica/internal/anomaly"
 )
@@ -112,8 +113,11 @@ func (w *Watcher) reportEpochBack(p *Producer, position int64, h *batch.Header, 
 // forgotten reports whether the broker may have forgotten the producer before it accepted a batch. That happens
 // when the producer expires or its batches fall below the log start offset.
 func (w *Watcher) forgotten(p *Producer, h *batch.Header) bool {
-	return p.lastEvent() < w.floor || h.BaseOffset < w.floor ||
-		p.Timestamp >= 0 && h.MaxTimestamp-p.Timestamp >= producerExpiry.Milliseconds()
+	isDeleted := p.lastEvent() < w.floor || h.BaseOffset < w.floor
+	hasExpired := p.Timestamp >= 0 && h.MaxTimestamp-p.Timestamp >= producerExpiry.Milliseconds()
+	// A restore keeps the original timestamps, so they do not show how long ago the last one ran with the same id.
+	isNewRestore := producerids.IsRestore(h.ProducerID) && h.BaseSequence == 0
+	return isDeleted || hasExpired || isNewRestore
 }
 
 // batchAnomaly returns an anomaly that is located at a batch.

@@ -28,6 +28,7 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/metalog"
+	"kafsck/internal/base/producerids"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
 )
@@ -122,10 +123,7 @@ func IsInternal(topic string) bool { return slices.Contains(internalTopics, topi
 // 2^53, so every JSON reader can represent them.
 //
 // A run must recognise the records of earlier releases, so this function must never change.
-func WriterID(topic string) int64 { return 1<<52 | int64(xxh3.HashString(topic)>>24)<<1 }
-
-// isWriter reports whether a producer id is in the range of WriterID.
-func isWriter(id int64) bool { return id>>52 == 1 }
+func WriterID(topic string) int64 { return producerids.Restore | int64(xxh3.HashString(topic)>>24)<<1 }
 
 // Plan checks the cluster and decides what is to be sent. It writes nothing. If a check fails, the
 // result has Problems. With execute, it waits for records that are not replicated yet.

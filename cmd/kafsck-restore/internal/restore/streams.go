@@ -13,6 +13,7 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/cmd/kafsck-restore/internal/match"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/producerids"
 	"kafsck/internal/formats/receipt"
 )
 
@@ -202,7 +203,7 @@ func (a *Streams) learnFrom(export *lostfile.Export) (sourceTimes timestamps, er
 type timestamps map[int64]bool
 
 func (t timestamps) Observe(r *match.Live) {
-	if !isWriter(r.ProducerID) {
+	if !producerids.IsRestore(r.ProducerID) {
 		delete(t, r.Timestamp)
 	}
 }
@@ -313,7 +314,7 @@ type newerResults struct {
 func (n *newerResults) Observe(r *match.Live) {
 	key := string(lostfile.KeyOf(r.Body))
 	switch {
-	case n.lost[key] == nil || isWriter(r.ProducerID):
+	case n.lost[key] == nil || producerids.IsRestore(r.ProducerID):
 	case r.Transactional:
 		n.open[r.ProducerID] = append(n.open[r.ProducerID], key)
 	default:
