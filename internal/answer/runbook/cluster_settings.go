@@ -20,8 +20,6 @@ import (
 
 // This file has the settings that hold while a broker fetches logs again.
 
-const uncleanElections = "unclean.leader.election.enable"
-
 // uncleanSetting returns nil if the cluster has not shown whether a partition may have an unclean election.
 func uncleanSetting(p *restorecall.Partition) *bool {
 	if p.Settings == nil {
@@ -55,7 +53,7 @@ func (r *runbook) withoutUncleanElections(empty []string, start func()) {
 	}
 	if len(unknown) > 0 {
 		r.add(steps.Setting, "mind unclean elections", nil, "%s of %s could not be read. If it is true, an empty log can lead and empty the other replicas, so stop no other broker until this one is in sync.",
-			uncleanElections, words.Few(unknown, examples)).Optional = true
+			uncleanEnable, words.Few(unknown, examples)).Optional = true
 	}
 	allowing := slices.Concat(own, inherited)
 	if len(allowing) == 0 {
@@ -63,9 +61,9 @@ func (r *runbook) withoutUncleanElections(empty []string, start func()) {
 		return
 	}
 	r.add(steps.Setting, "forbid unclean elections", nil, "Turn unclean elections off for %s, or an empty log can lead and empty the other replicas.", words.Few(allowing, examples)).
-		Command = r.alterTopics(allowing, "--add-config", uncleanElections+"=false")
+		Command = r.alterTopics(allowing, "--add-config", uncleanEnable+"=false")
 	start()
-	back := []string{r.alterTopics(own, "--add-config", uncleanElections+"=true"), r.alterTopics(inherited, "--delete-config", uncleanElections)}
+	back := []string{r.alterTopics(own, "--add-config", uncleanEnable+"=true"), r.alterTopics(inherited, "--delete-config", uncleanEnable)}
 	r.add(steps.UndoSetting, "allow unclean elections again", nil, "Once it is in sync, and not before, turn unclean elections on again.").
 		Command = strings.Join(slices.DeleteFunc(back, func(command string) bool { return command == "" }), " && ")
 }
