@@ -142,7 +142,7 @@ func (r *runbook) adviseOnRest() {
 	case len(rest) == 1 && r.Verb != "check":
 		r.byHand(&rest[0])
 	case len(rest) > 0:
-		r.inspect("check", "See what to do about the findings that no plan repairs.")
+		r.inspect("check", "See what to do about the findings that no step repairs.")
 	}
 	for s := range lists.Pointers(r.list[first:]) {
 		s.Optional = true

@@ -35,6 +35,10 @@ func (r *runbook) byHand(f *finding.Finding) {
 	}
 	place := narrate.Place(f.At.Partition, f.At.Broker, r.Metadata.Controllers)
 	s := r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
+	if verdict.IsOptionalRepair(f) {
+		s.Text += " This step is optional, because Kafka works without that repair."
+		s.Optional = true
+	}
 	if f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Warning && len(s.Brokers) > 0 {
 		s.Instead = []steps.Alternative{r.alternative("If they were removed on purpose, and all replicas may delete those records:", task.Verdict, "--freed", f.At.Broker)}
 	}
@@ -96,7 +100,7 @@ func (r *runbook) correctByHand() {
 	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
 		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")
 	case x.UnrepairedCount > len(r.withNewDisk(r.toStart)): // the start corrects the finding about a new disk
-		r.inspect("check", fmt.Sprintf("See what to do about the %s that no plan repairs.", words.Count(x.UnrepairedCount, "finding", "findings")))
+		r.inspect("check", fmt.Sprintf("See what to do about the %s that no step repairs.", words.Count(x.UnrepairedCount, "finding", "findings")))
 	}
 	if len(r.list)+len(r.damagedAndRunning())+len(x.Refetches.List) == 0 && slices.Contains(r.Case.Headlines(), verdict.Differs) {
 		r.inspect("diff", "See how the replicas differ.")

@@ -270,12 +270,12 @@ func endsAfterLiveLogs(p *incident.Partition, l *incident.Loss) bool {
 func (r *Restart) addFindings(list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
-		if !isOptionalRepair(f) {
+		if !IsOptionalRepair(f) {
 			r.Plan.Add(f)
 		}
 		switch {
 		case f.Listed, check.Has(f.Code, check.Irreversible):
-		case check.Planned(f) && !isOptionalRepair(f):
+		case check.Planned(f) && !IsOptionalRepair(f):
 			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
 		case f.Code == finding.EpochFileMalformed, f.Code == finding.EpochFileLacksRemote:
 			r.Blocking = append(slices.Clip(r.Blocking), *f)
@@ -287,8 +287,8 @@ func (r *Restart) addFindings(list []finding.Finding) {
 	}
 }
 
-// isOptionalRepair reports whether a finding is a warning about something that Kafka heals or ignores.
-func isOptionalRepair(f *finding.Finding) bool {
+// IsOptionalRepair reports whether a finding is a warning about something that Kafka heals or ignores.
+func IsOptionalRepair(f *finding.Finding) bool {
 	return f.Severity == finding.Warning && needs.ExceptionOf(f.Code) != 0 && needs.Of(f) == needs.None
 }
 
@@ -300,7 +300,7 @@ func (r *Restart) addNodeFindings(list []finding.Finding) {
 		} else if f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
 			r.Blocking = append(slices.Clip(r.Blocking), *f)
 		} else if f.Code != finding.TopicsSetAside {
-			if needs.Of(f) > needs.Start || (check.Planned(f) && !isOptionalRepair(f)) {
+			if needs.Of(f) > needs.Start || (check.Planned(f) && !IsOptionalRepair(f)) {
 				r.NodeFaults = append(slices.Clip(r.NodeFaults), *f)
 			}
 			r.addFindings(list[i : i+1])
