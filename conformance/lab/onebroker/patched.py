@@ -260,7 +260,8 @@ def play(kafsck: str, scene: Scene, fault: Fault) -> str:
     scene.reset()
     trial = Trial(kafsck, scene, fault.__name__)
     fault(trial)
-    scene.delete_topic(trial.topic)
+    if not isinstance(scene.lab, ZooKeeperCluster):  # no file of a broker proves that deletion, so the next incident would get a warning
+        scene.delete_topic(trial.topic)
     assert not scene.unread()
     row = f"| {fault.__name__} | | 0 | DONE, {trial.outcome} |"
     print(row, flush=True)
