@@ -63,6 +63,7 @@ def live(lab: Cluster, clients: Clients) -> Iterator[str]:
     clients.start(["ledger"])
     clients.tune("clicks", perRound=TOPICS["clicks"].per_round)
     life.settle()
+    wait_for_snapshots(lab)
     yield "expired"
 
     for n in lab.brokers:
@@ -71,6 +72,17 @@ def live(lab: Cluster, clients: Clients) -> Iterator[str]:
     life.start_stopped()
     life.elect_preferred()
     yield "restarted"
+
+
+def wait_for_snapshots(lab: Cluster) -> None:
+    """A starting broker takes its settings from its newest metadata snapshot, and would expire producers early again."""
+    since = time.time()
+    folders = [folder for n in lab.brokers for folder in Path(lab.node_dir(n)).glob("*/__cluster_metadata-0")]
+
+    def are_written() -> bool:
+        return all(any(file.stat().st_mtime > since for file in folder.glob("*.checkpoint")) for folder in folders)
+
+    lab.until("new metadata snapshots", are_written, PATIENCE, 1)
 
 
 def record(lab: Cluster, stage: Path) -> None:
