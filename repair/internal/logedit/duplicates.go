@@ -46,6 +46,9 @@ func (s *editor) areReplacedSegments(h *hole) bool {
 	}
 	isCleaned := false
 	for d := range lists.Pointers(h.duplicates) {
+		if d.Base < s.log.Segments[d.Segment].BaseOffset { // Kafka wrote no such batch, so its offset is damaged
+			return false
+		}
 		kept := s.Find(s.Copy.Log, d.Base, func(b *replica.Block) bool { return b.Flaws == 0 && b.Base == d.Base })
 		if kept != nil && kept.Epoch != d.WrittenEpoch {
 			return false

@@ -151,6 +151,19 @@ func TestOldSegmentsBesideCompactedOne(t *testing.T) {
 	})
 }
 
+// A batch below its segment's name has a damaged offset, so the cleaner does not excuse its loss.
+func TestBatchBelowItsSegmentIsNoOldSegment(t *testing.T) {
+	t.Parallel()
+	p, err := actions.Build(t.Context(), plantest.Draw(t, "|0 10-19(deltas=9) |20 4-7 30-39 | 40-49 cleaner=40").Open(t), actions.BuildOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	isCounted := func(l plan.PlanLoss) bool { return l.Records != nil && *l.Records == 4 }
+	if !slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return slices.ContainsFunc(a.Loses, isCounted) }) {
+		t.Errorf("no action counts its 4 records as lost: %+v", p.Actions)
+	}
+}
+
 func TestDroppedBatchWithValidCRCIsNamed(t *testing.T) {
 	t.Parallel()
 	p, err := actions.Build(t.Context(), plantest.Draw(t, "0-9 |10 50-59 60-69 | 30-39 40-49 | 50-59 60-69").Open(t), actions.BuildOptions{})
