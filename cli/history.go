@@ -89,6 +89,7 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 }
 
 func runHistory(ctx context.Context, a *console.App, r *request.Request, o *historyOptions) error {
+	a.CSV = o.csv
 	o.all = o.all || o.csv
 	switch {
 	case o.csv && a.JSON:

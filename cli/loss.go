@@ -59,6 +59,7 @@ which partitions were truncated, by how many offsets, and after which election.`
 }
 
 func runLoss(ctx context.Context, a *console.App, r *request.Request, o *lossOptions) error {
+	a.CSV = o.csv
 	if o.csv && (a.JSON || r.Shard.Count > 0) {
 		return exit.Usagef("--csv cannot be combined with --json or --shard")
 	}

@@ -26,6 +26,7 @@ type App struct {
 	status         *statusLine // nil unless RawErr is a terminal
 
 	JSON  bool // --json
+	CSV   bool // --csv
 	Quiet bool // --quiet: the exit code and errors only
 	Bits  int  // the bits of the exit code so far
 

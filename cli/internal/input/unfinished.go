@@ -22,7 +22,8 @@ var writesData = []string{"export", "dump", "grep", "report"}
 // the output describes a half-changed directory.
 func WarnOfUnfinishedRepairs(a *console.App, c *logdir.Case) {
 	out := a.Stdout
-	if a.JSON || a.Quiet || len(a.Verb) > 0 && slices.Contains(writesData, a.Verb[0]) {
+	isData := a.JSON || a.CSV || (len(a.Verb) > 0 && slices.Contains(writesData, a.Verb[0]))
+	if isData || a.Quiet {
 		out = a.Stderr
 	}
 	for _, u := range UnfinishedRepairs(c) {
