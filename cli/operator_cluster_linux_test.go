@@ -15,12 +15,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
 	"kafsck/logdir"
+	"kafsck/repair"
 )
 
 // This file has what the operator does on the nodes and on the running cluster.
@@ -237,6 +239,12 @@ func (o *operator) restoreNothing(s steps.Step) {
 				o.decline(&r, line)
 			}
 		}
+		var plan repair.Plan
+		if json.Unmarshal([]byte(contentOf(file)), &plan) == nil && plan.AfterCrash != nil {
+			for _, reset := range plan.AfterCrash.Resets {
+				noteGroup(&r, groupreset.ReaderOf(reset))
+			}
+		}
 		var text bytes.Buffer
 		if err := r.Write(&text); err != nil {
 			o.Fatal(err)
@@ -247,6 +255,12 @@ func (o *operator) restoreNothing(s steps.Step) {
 		}
 	}
 	o.note("restore %s", path)
+}
+
+// noteGroup states that the restore has dealt with a group. The fake cluster has no commit that would show its reset.
+func noteGroup(r *receipt.Receipt, x groupreset.Reader) {
+	position := receipt.Position{Topic: x.Topic, Partition: x.Partition, Before: x.Position, After: x.Position}
+	r.Groups = append(r.Groups, receipt.Group{ID: x.Group, Kind: x.Kind, Positions: []receipt.Position{position}})
 }
 
 func (o *operator) decline(r *receipt.Receipt, line string) {
@@ -262,6 +276,9 @@ func (o *operator) decline(r *receipt.Receipt, line string) {
 	for _, loss := range x.Ranges {
 		declined := map[receipt.Outcome]int64{receipt.Declined: *cmp.Or(loss.Records, new(int64))}
 		p.Ranges = append(p.Ranges, receipt.Range{Loss: loss, Complete: true, Outcomes: declined})
+	}
+	for _, reader := range x.Groups {
+		noteGroup(r, reader)
 	}
 	r.ClusterID = *cmp.Or(x.ClusterID, new(""))
 	r.Partitions = append(r.Partitions, p)

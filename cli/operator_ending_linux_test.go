@@ -76,10 +76,11 @@ var pinnedEndings = map[uint64]string{
 	148: "closed [keep-stopped keep add-input plan repair inspect start copy save restore restart-clients close]",
 	// These stop all brokers for a blocked producer, meet a later fault, end with warnings, or leave a gap before a last batch.
 	20:  "closed [keep-stopped keep add-input inspect start copy save restore stop plan repair elect restart-clients close]",
-	264: "closed [keep-stopped keep stop copy inspect plan repair elect save start restore restart-clients close manual]",
 	283: "closed [keep-stopped keep plan start copy inspect stop repair save restore close manual]",
 	375: "closed [setting keep save inspect close]",
 	545: "closed [keep-stopped keep add-input inspect stop copy plan repair elect manual save start restore restart-clients close]",
+	// The export leaves out a partition, so only the closing check finds the group that is beyond its end.
+	264: "limit: it takes no commits of groups [keep-stopped keep stop copy inspect plan repair elect save start restore restart-clients close manual reset-groups]",
 	// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
 	218: "closed [keep-stopped keep plan repair inspect save start format restore copy close stop]",
 	504: "closed [keep-stopped keep add-input inspect stop copy plan repair save start restore restart-clients close]",

@@ -10,6 +10,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/repair"
@@ -80,6 +81,36 @@ func afterPowerCut(partitions int, planFile string) *runbook {
 	r.Folder = &Folder{Path: "incident-1"}
 	r.Applied = []Planned{{Plan: &repair.Plan{AfterCrash: after}, File: planFile}}
 	return r
+}
+
+func TestGroupBeyondTheEndIsResetByOneStep(t *testing.T) {
+	for _, c := range []struct {
+		name, planFile string
+		isRestored     bool
+		want           []steps.Kind
+	}{
+		{"The restore makes the resets of the folder's plan", "incident-1/plan.json", false, []steps.Kind{steps.Restore}},
+		{"Kafka's commands make those of another plan", "elsewhere/plan.json", false, []steps.Kind{steps.ResetGroups}},
+		{"A group that the restore has left gets a step of its own", "incident-1/plan.json", true, []steps.Kind{steps.ResetGroups}},
+	} {
+		r := afterPowerCut(1, c.planFile)
+		r.Case.Closing = &verdict.Closing{Check: &closing.Result{Stranded: []closing.StrandedGroup{{Group: "g0", Partition: "t-0"}}}}
+		r.Applied[0].Reset = c.isRestored
+		r.unblockConsumers()
+		r.resetGroups()
+		if r.leftToRestore {
+			r.restore()
+		}
+		var got []steps.Kind
+		for _, s := range r.list {
+			if s.Kind != steps.Restore || !slices.Contains(got, s.Kind) {
+				got = append(got, s.Kind)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
 }
 
 func TestOneRestoreFinishesAPowerCutOfAnySize(t *testing.T) {
