@@ -53,7 +53,7 @@ func TestAdviceOnABusyCluster(t *testing.T) {
 	}
 
 	out := filepath.Join(t.TempDir(), "elections")
-	expectProse(t, "predict leader", broken, 1, `A \(recommended\).*no outage B elect.*save the lost records`)
+	expectProse(t, "predict leader", broken, 1, `A \(recommended\).*no outage B elect.*export the kept records`)
 	expectProse(t, "predict leader --out "+out, inFolder(t, broken), 1, "Stop broker")
 	files, _ := filepath.Glob(filepath.Join(out, "elect-*.json"))
 	if len(files) != 1 {

@@ -70,7 +70,8 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 		}
 	}
 	total := words.Comma(userRecords)
-	if leftOut != 14 || !strings.HasPrefix(out, "SAVED  "+total+" lost records") {
+	// Of the 14 partitions without a leader, __transaction_state-0 is empty, so no election can cost it a record.
+	if leftOut != 13 || !strings.HasPrefix(out, "SAVED  "+total+" lost records") {
 		t.Errorf("the file has %s user records and names %d partitions as left out:\n%s", total, leftOut, out)
 	}
 	for _, verb := range []string{"", "loss", "diff", "check", "history"} {
