@@ -170,7 +170,15 @@ func rightEpoch(p *model.Partition, c *model.Copy, r *replica.Run, b *replica.Bl
 	case checkpointUsable(c.Log):
 		return epochByCheckpoint(c.Log, r, b)
 	}
-	return r.After, hidesLaterEpochs(c.Log, r)
+	return r.After, hidesLaterEpochs(c.Log, r) || isOnlyBatchOutOfOrder(c.Log, r)
+}
+
+// isOnlyBatchOutOfOrder reports whether the epochs would rise without the single batch of a run. If the lower epoch after
+// it has only one batch too, either of the two may be wrong.
+func isOnlyBatchOutOfOrder(l *replica.Log, r *replica.Run) bool {
+	isRival := func(next replica.Run) bool { return next.Base >= r.End && next.Before == r.Epoch && next.Batches == 1 }
+	isOutOfOrder := epochFallsAfter(r) && r.Before <= r.After
+	return r.Batches == 1 && isOutOfOrder && !slices.ContainsFunc(l.ShortRuns, isRival)
 }
 
 // epochExisted reports whether the metadata have come as far as an epoch.
