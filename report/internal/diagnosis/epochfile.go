@@ -17,6 +17,13 @@ import (
 // maxDefects is how many defects of one file are listed.
 const maxDefects = 8
 
+// lacksOnlyBatches reports whether an epoch file differs from its log only because batches are missing there.
+func lacksOnlyBatches(c *incident.CopyEpochs) bool {
+	defects := lists.Without(c.Differences, func(d epoch.Difference) bool { return d.Legitimate })
+	isOther := func(d epoch.Difference) bool { return d.Kind != epoch.BatchesMissing }
+	return len(defects) > 0 && !slices.ContainsFunc(defects, isOther)
+}
+
 // defectRows lists what is wrong with an epoch file, then shows it as written, as loaded and as rebuilt.
 func defectRows(c *incident.CopyEpochs, name string) []string {
 	if c.Agree {

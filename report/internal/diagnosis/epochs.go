@@ -31,6 +31,7 @@ type Epochs struct {
 	fine       []string // one line for each partition that is fine
 	defects    int      // partitions with a file that does not fit its log
 	files      int      // files that do not fit their log
+	holed      int      // those of files in which only the log is at fault, because it lacks batches
 	parted     int      // partitions whose replicas diverged
 	unproved   int      // those of parted in which that is not proved
 	suspect    int      // batches with a suspect epoch
@@ -60,6 +61,9 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 		}
 		if !c.Agree {
 			defects++
+		}
+		if lacksOnlyBatches(&c) {
+			t.holed++
 		}
 		suspect += c.SuspectCount
 		if c.Copy.Log.Partition.EpochsFile != nil && len(c.Copy.Log.Segments) > 0 {
@@ -383,6 +387,14 @@ func electionCells(p *incident.Partition, elected map[int32]incident.Election, k
 	return []string{words.NumberOr(x.Leader, "nobody"), words.TimeOr(x.TimeMs, ""), remark}
 }
 
+// mismatches counts the files that do not fit their logs. It blames the logs if no file is at fault.
+func (t *Epochs) mismatches() string {
+	if t.holed == t.files {
+		return words.Count(t.files, "log lacks batches that its leader-epoch-checkpoint lists", "logs lack batches that their leader-epoch-checkpoint lists")
+	}
+	return words.Count(t.files, "leader-epoch-checkpoint does not match its log", "leader-epoch-checkpoint files do not match their logs")
+}
+
 // Print writes the verdict, the partitions to look at, the others, the scope and
 // the next command.
 func (t *Epochs) Print(w io.Writer) error {
@@ -396,8 +408,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	if t.defects > 0 && isOneReplica {
 		say("DIFFER ", "%s", t.replica)
 	} else if t.defects > 0 {
-		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Partitions(n),
-			words.Count(t.files, "leader-epoch-checkpoint does not match its log", "leader-epoch-checkpoint files do not match their logs"))
+		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Partitions(n), t.mismatches())
 	}
 	if proved := t.parted - t.unproved; proved > 0 {
 		say("DIVERGED ", "%s of %s: %s", words.Comma(proved), words.Partitions(n), words.If(proved == 1, t.fork, "the leader epochs of the replicas contradict each other"))

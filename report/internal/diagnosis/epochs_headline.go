@@ -65,6 +65,8 @@ func replicaHeadline(c *incident.CopyEpochs) string {
 	switch {
 	case l.Partition.EpochsFile == nil:
 		return has + "; no leader-epoch-checkpoint is among the inputs"
+	case lacksOnlyBatches(c):
+		return has + "; the log lacks batches that its checkpoint lists"
 	case !c.Agree:
 		return has + "; the checkpoint does not match its log"
 	}
