@@ -271,6 +271,9 @@ func (e *Export) Print(w io.Writer) error {
 	if e.Redacted && records > 0 {
 		b.WriteString("\nRedacted: keys, values and header values are replaced by their sizes and SHA-256. This file cannot be\nrestored. To restore the records, keep the copies and export again without --redact.\n")
 	}
+	if e.CSV && e.Lost && !e.Redacted {
+		b.WriteString("\nRecords cannot be restored from a CSV file. To restore them, export them without --format csv too.\n")
+	}
 	var details strings.Builder
 	for _, p := range e.List {
 		if e.Full || !p.hasNothingToSave() {
