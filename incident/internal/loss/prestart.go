@@ -41,7 +41,7 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 		}
 		start := *l.From
 		e := c.Log.Lineage.At(start)
-		isEnd := c.State == replica.Prestart || isLeftByTruncation(p, c, start, e)
+		isEnd := c.State == replica.Prestart || model.IsLeftByTruncation(p, c, start, e)
 		beginsInOtherCopy := len(l.Epochs) > 0 && l.Epochs[0] != e
 		if !isEnd || beginsInOtherCopy {
 			continue
@@ -79,15 +79,6 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 // truncation can follow those that the cleaner has since left of the next epoch.
 func hasHistoryIn(c *model.Copy, e int32, from, to int64) bool {
 	return slices.ContainsFunc(c.Log.Lineage, func(r epoch.Range) bool { return r.Epoch <= e && r.From < to && from < r.To })
-}
-
-// isLeftByTruncation reports whether a copy has an offset of epoch e in a .deleted file that is not from retention or the
-// cleaner.
-func isLeftByTruncation(p *model.Partition, c *model.Copy, offset int64, e int32) bool {
-	return c.State == replica.Deleted && slices.ContainsFunc(p.ReadableLive(), func(own *model.Copy) bool {
-		isReplaced := own.Log.LogEndOffset <= offset || own.EpochAt(offset) > e
-		return own.Broker == c.Broker && p.ExtentOf(own).Recorded < offset && isReplaced
-	})
 }
 
 // TruncatedAtStart returns what a replica has lost since kafsck prestart kept the end of its log. It needs no leader.

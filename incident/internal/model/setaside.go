@@ -21,6 +21,15 @@ func SpansFrom(c *Copy, segment int, position int64) (out []replica.Span, err er
 	return out, nil
 }
 
+// IsLeftByTruncation reports whether a copy has an offset of epoch e in a .deleted file that is not from retention or the
+// cleaner.
+func IsLeftByTruncation(p *Partition, c *Copy, offset int64, e int32) bool {
+	return c.State == replica.Deleted && slices.ContainsFunc(p.ReadableLive(), func(own *Copy) bool {
+		isReplaced := own.Log.LogEndOffset <= offset || own.EpochAt(offset) > e
+		return own.Broker == c.Broker && p.ExtentOf(own).Recorded < offset && isReplaced
+	})
+}
+
 func segmentBounds(c *Copy, segment int) replica.Span {
 	from, to := c.Log.Segments[segment].BaseOffset, c.Log.LogEndOffset
 	if segment+1 < len(c.Log.Segments) {
