@@ -93,6 +93,7 @@ var asideMeaning = map[string]string{
 	"swap":     "of an unfinished compaction (.swap)",
 	"replaced": "that a finished compaction (.swap) will replace",
 	"cleaned":  "of unfinished cleaner output (.cleaned)",
+	"prestart": "in a file of kafsck prestart",
 }
 
 func asideProse(c *incident.Copy) string {
