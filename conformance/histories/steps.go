@@ -203,7 +203,7 @@ var (
 	// unfilled matches the inputs that a history does not have, such as server logs.
 	unfilled = regexp.MustCompile(`\b(LOGS|METADATA|LOGDIR|DEVICE|OTHER_DISK|ID|LEADERS|PARTITION)\b`)
 	logDirs  = regexp.MustCompile(`LOGDIR(\.\.\.)?`)
-	movesLog = regexp.MustCompile(`\bmv -- (\S+)`)
+	movesLog = regexp.MustCompile(`\b(?:mv|cp -p --parents) -- (\S+)`)
 )
 
 // onEachBroker fills in a command for each broker that has to run it. All brokers share the operator's working directory.

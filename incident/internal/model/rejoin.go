@@ -107,6 +107,8 @@ type OwnLog struct {
 	KeepsTombstonesMs *int64 `cbor:",omitempty"`
 	// UnreadISR are the other in-sync replicas, if it lacks records that they should have.
 	UnreadISR []int32
+	// TruncatedFiles are the names of the .deleted segments that a truncation has left. The start removes them.
+	TruncatedFiles []string `cbor:",omitempty"`
 }
 
 // KeptEnds counts the ends of logs that kafsck prestart has kept, by what the start has done to them.

@@ -30,6 +30,7 @@ func Judge(opt *model.Options, p *model.Partition) {
 		x.MayLackOldest = x.MayLackOldest && !c.Broker.In(opt.Freed)
 		isIntact := x.AtStart == model.FindsIntact && len(x.Faults) == 0 && !x.IsTorn
 		needsStep := x.MayLackOldest || x.NeedsComparison || x.KeepsTombstonesMs != nil
+		needsStep = needsStep || len(x.TruncatedFiles) > 0
 		if !isIntact || needsStep || x.Standing > model.HasInSyncPeer {
 			p.OwnLogs = append(p.OwnLogs, x)
 		}
@@ -43,6 +44,7 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	x.IsEndCutOff = c.IsEndCutOff
 	x.DropsRecords = c.DropsRecords
 	_, x.IsCleaned = dir.LogDir.CleanerOffsets.Line(dir)
+	x.TruncatedFiles = truncatedFiles(p, c)
 	addMembers(&x, p)
 	own := findingsOf(p, c)
 	addFindings(&x, own)
@@ -65,6 +67,22 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	}
 	applyAnswer(&x, p, c)
 	return x
+}
+
+// truncatedFiles returns the .deleted segments beside a log that are not from retention or the cleaner.
+func truncatedFiles(p *model.Partition, own *model.Copy) (names []string) {
+	for c := range p.ReadableCopies {
+		if c.State != replica.Deleted || c.Dir != own.Dir {
+			continue
+		}
+		for _, s := range c.Log.Segments {
+			e := c.Log.Lineage.At(s.BaseOffset)
+			if e >= 0 && model.IsLeftByTruncation(p, c, s.BaseOffset, e) {
+				names = append(names, s.Log.Name)
+			}
+		}
+	}
+	return names
 }
 
 // addMembers adds what the ISR and the ELR say about a replica.

@@ -36,6 +36,12 @@ func TestWhatALogShowsByItself(t *testing.T) {
 		{"A malformed epoch file needs a repair", follower + intact + " ; file leader-epoch-checkpoint text=junk", "misread faults"},
 		{"Damage in a directory that is being deleted is not the log's",
 			follower + intact + "\ntopic t-0 dir=t-0.0123456789abcdef0123456789abcdef-delete ; segment 0 ; batch ; batch ; damage batch=0 field=payload flip=9", "not listed"},
+		{"A .deleted segment after the log end is from a truncation", follower + intact + " ; segment 8 suffix=.deleted ; records e0:8..10", "truncated-files"},
+		{"So is one whose offsets now have a later epoch",
+			follower + "replica 1 e0:0..5 ; segment 8 suffix=.deleted ; records e0:8..10 ; segment 5 ; records e1:5..12 ; hw 12", "truncated-files"},
+		{"One before the log start is from retention", follower + "replica 1 e0:5..8 ; hw 8 ; segment 0 suffix=.deleted ; records e0:0..5", "not listed"},
+		{"One within the log, in the same epoch, is from the cleaner",
+			follower + "replica 1 e0:0..12 ; hw 12 ; segment 8 suffix=.deleted ; records e0:8..10", "not listed"},
 		{"An intact compacted log must not stay away for long", "create 2,1 cleanup.policy=compact\n" + intact, "keeps-tombstones"},
 	}.Check(t, withFiles, func(p *incident.Partition) string {
 		if len(p.OwnLogs) == 0 {
@@ -56,6 +62,7 @@ func TestWhatALogShowsByItself(t *testing.T) {
 		add(x.IsMisread, "misread")
 		add(len(x.Faults) > 0, "faults")
 		add(x.KeepsTombstonesMs != nil, "keeps-tombstones")
+		add(len(x.TruncatedFiles) > 0, "truncated-files")
 		return strings.Join(facts, " ")
 	})
 }

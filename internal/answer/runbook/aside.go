@@ -14,7 +14,7 @@ import (
 	"kafsck/repair"
 )
 
-// The steps of this file move files out of a log directory, so that its broker fetches them again.
+// The steps of this file take files out of a log directory, so that its broker fetches them again, or cannot remove them.
 
 // cleanerOffsets has to leave with a compacted log. With its old offset, the cleaner would skip the fetched records, and remove
 // their tombstones without the values that those delete (LogCleanerManager.cleanableOffsets).
@@ -24,29 +24,67 @@ const cleanerOffsets = "cleaner-offset-checkpoint"
 // it out of the eligible leader replicas. The file itself stays, so Kafka recovers no log.
 const emptyMarker = "truncate -c -s 0 .kafka_cleanshutdown"
 
-// moveCommand returns the command that moves some entries out of a log directory. It refuses a relative ASIDE, which could
-// become a folder in the log directory, and stop the start.
+// moveCommand returns the command that moves some entries out of a log directory.
 func moveCommand(dir string, names []string, emptiesMarker bool) string {
 	command := "cd " + visible.Word(dir) + words.When(emptiesMarker, " && "+emptyMarker)
 	if len(names) > 0 {
-		command = "case ASIDE in /*) mkdir -p ASIDE && " + command + " && " + visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"ASIDE/."})...) +
-			";; *) echo 'Give the full path.' >&2; false;; esac"
+		return withFolder("ASIDE", command+" && "+visible.Command(slices.Concat([]string{"mv", "--"}, names, []string{"ASIDE/."})...))
 	}
 	return "(" + command + ")"
 }
 
+// withFolder returns a command that first creates ASIDE, or a folder in it. It refuses a relative ASIDE, which could become a
+// folder in the log directory, and stop the start.
+func withFolder(folder, command string) string {
+	return "(case ASIDE in /*) mkdir -p " + folder + " && " + command + ";; *) echo 'Give the full path.' >&2; false;; esac)"
+}
+
 // addMove adds the move out of one log directory. Every refetch by hand is such a step.
 func (r *runbook) addMove(b incident.BrokerRef, title, text, dir string, names []string, emptiesMarker bool) *steps.Step {
-	path := cmp.Or(r.Metadata.OneDisk.Own[dir], anyLogDir)
-	if len(names) > 0 && !r.namesAside {
+	s := r.addInLogDir(b, title, text, dir, len(names) > 0)
+	s.Command = moveCommand(r.pathOfLogDir(dir), names, emptiesMarker)
+	return s
+}
+
+func (r *facts) pathOfLogDir(dir string) string {
+	return cmp.Or(r.Metadata.OneDisk.Own[dir], anyLogDir)
+}
+
+// addInLogDir adds a step on one log directory, and explains its placeholders.
+func (r *runbook) addInLogDir(b incident.BrokerRef, title, text, dir string, usesAside bool) *steps.Step {
+	if usesAside && !r.namesAside {
 		text += " ASIDE is the full path of a new folder outside all log directories; keep it. On another disk, it needs room for those files."
 		r.namesAside = true
 	}
-	text += words.When(path == anyLogDir && r.Metadata.OneDisk.Dirs > 1, " Here LOGDIR is only "+dir+".")
+	text += words.When(r.pathOfLogDir(dir) == anyLogDir && r.Metadata.OneDisk.Dirs > 1, " Here LOGDIR is only "+dir+".")
 	s := r.add(steps.Manual, title, []incident.BrokerRef{b}, "%s", text)
-	s.Command = moveCommand(path, names, emptiesMarker)
 	s.OnBroker = true
 	return s
+}
+
+// copyTruncated adds the copy of the .deleted files that a truncation has left. One disk cannot show whether those records were
+// committed. A log that is moved aside takes them along, and the cluster's answer leads to an export of what is lost.
+func (r *runbook) copyTruncated(b incident.BrokerRef) {
+	const folder = "ASIDE/truncated"
+	if r.hasAnswer() {
+		return
+	}
+	moved := entriesOf(r.leftToMove())
+	groups := byLogDir(lists.Filter(r.restart.OwnLogs, func(x verdict.OwnLog) bool {
+		return len(x.TruncatedFiles) > 0 && !slices.Contains(moved, x.Name)
+	}))
+	for dir, logs := range groups.All {
+		command := []string{"cp", "-p", "--parents", "--"}
+		for _, x := range logs {
+			for _, name := range x.TruncatedFiles {
+				command = append(command, x.Name+"/"+name)
+			}
+		}
+		text := "Copy the segments that Kafka has truncated from " + fewLogs(logs) + ". The start removes them, and they can be the last copy of records. " +
+			"kafsck dump --records shows them."
+		s := r.addInLogDir(b, "copy the truncated segments", text, dir, true)
+		s.Command = withFolder(folder, "cd "+visible.Word(r.pathOfLogDir(dir))+" && "+visible.Command(append(command, folder)...))
+	}
 }
 
 func byLogDir(logs []verdict.OwnLog) (groups lists.Groups[string, verdict.OwnLog]) {

@@ -32,6 +32,7 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 	r.offerComparison()
 	disks := r.formatNewDisks(r.toStart)
 	r.keepBeforeStart(b)
+	r.copyTruncated(b)
 	r.refetchOwn(b)
 	r.offerRefetch(b)
 	r.refetchMetadata(b)
