@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from onebroker import conditions
-from onebroker import conditions
 from onebroker.scene import REPLICATED, SICK, SOLO, Scene
 
 OTHERS = (1, 3)
