@@ -74,6 +74,13 @@ func bundleEachBroker(t *testing.T, stage string, flags ...string) string {
 	return dir
 }
 
+func TestMergeDrawsDamagedBatches(t *testing.T) {
+	t.Parallel()
+	if text := requireSameAsOneRun(t, 2, "diff", fixture.Unpack(t, "cases/BR-23a")); !strings.Contains(text, "! damaged batches") {
+		t.Errorf("the chart shows no damage:\n%s", text)
+	}
+}
+
 func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 	names := []string{"unclean-election", "static-unclean"}
 	if fixture.Exhaustive() {

@@ -8,12 +8,15 @@ import (
 	"kafsck/internal/base/spans"
 )
 
-// DamagedOffsets returns the offsets above the log start whose bytes are there, but fail their CRC or are no batch. It has
-// only the damage that Anomalies has kept.
+// DamagedBytes returns the anomalies about bytes that are there, but fail their CRC or are no batch.
+func (l *Log) DamagedBytes() []Anomaly {
+	return lists.Filter(l.Anomalies.Kept, func(a Anomaly) bool { return a.Kind == BadChecksum || a.Kind == JunkBytes || a.Kind == ZeroHole })
+}
+
+// DamagedOffsets returns the offsets of DamagedBytes above the log start. It has only the damage that Anomalies has kept.
 func (l *Log) DamagedOffsets() (list []Span) {
-	for _, a := range l.Anomalies.Kept {
-		isUnreadable := a.Kind == BadChecksum || a.Kind == JunkBytes || a.Kind == ZeroHole
-		if isUnreadable && a.From >= 0 && max(a.From, l.LogStartOffset) < a.To {
+	for _, a := range l.DamagedBytes() {
+		if a.From >= 0 && max(a.From, l.LogStartOffset) < a.To {
 			list = append(list, Span{From: max(a.From, l.LogStartOffset), To: a.To})
 		}
 	}

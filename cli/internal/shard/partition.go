@@ -81,12 +81,13 @@ func savePartition(p *incident.Partition, clusters []*incident.Cluster, typed fu
 	return saved
 }
 
-// outline returns a copy of a log that has only its offsets, epochs and counts.
+// outline returns a copy of a log that has only its offsets, epochs, damaged ranges and counts.
 func outline(l *replica.Log) *replica.Log {
 	return &replica.Log{
 		LogStartOffset: l.LogStartOffset, LogStartSource: l.LogStartSource, LogEndOffset: l.LogEndOffset,
 		HighWatermark: l.HighWatermark, RecoveryPoint: l.RecoveryPoint,
 		Lineage: l.Lineage, Checkpoint: l.Checkpoint, Loaded: l.Loaded, Corrected: l.Corrected, HasLegacy: l.HasLegacy,
+		Ascending: l.Ascending, Anomalies: replica.Anomalies{Kept: l.DamagedBytes()},
 		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, MaxTimestamp: l.MaxTimestamp, Unread: l.Unread,
 	}
 }
