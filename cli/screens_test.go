@@ -55,6 +55,7 @@ func mostRepeatedAdvice(text string) (sentence string, n int) {
 // knownRepeats are part of the longer texts of different findings or actions, which the renderers cannot split.
 var knownRepeats = []string{
 	"The directory with the newer epoch was written last",
+	"Their epochs do not show which was written last, so the longer one stays",
 	"If the node is only a broker, stop it and move its __cluster_metadata-0 away",
 }
 
