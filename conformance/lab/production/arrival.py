@@ -30,6 +30,7 @@ CHOICE = "Type a number"
 CHORE = r"Is that done\?"
 UNEXPECTED = r"Include a|Copy kafsck|Go on without|Check again"
 COUNTED_SHARE = 0.9  # of the records that an election loses, which the server logs must prove
+BOOT_SECONDS = 6  # a shorter pause of the quorum looks like a change of its leader
 
 
 class CombinedCluster(DefaultCluster):
@@ -81,6 +82,7 @@ def start_after_power_cut(lab: CombinedCluster, clients: Clients, rng: random.Ra
     for replica in (replica for n in lab.brokers for replica in lab.replica_dirs(n)):
         seconds = UNFLUSHED_SECONDS if replica.name.startswith("__transaction_state") else rng.uniform(0, UNFLUSHED_SECONDS)
         drop_pages(max(replica.glob("*.log")), (now - seconds) * 1000)
+    time.sleep(BOOT_SECONDS)
     for n in lab.all_ids():
         lab.start(n)
     lab.ready(timeout=PATIENCE)
