@@ -81,7 +81,7 @@ func (r *runbook) copyTruncated(b incident.BrokerRef) {
 			}
 		}
 		text := "Copy the segments that Kafka has truncated from " + fewLogs(logs) + ". The start removes them, and they can be the last copy of records. " +
-			"kafsck dump --records shows them."
+			"kafsck dump --records shows them. If Kafka has already removed them, go on."
 		s := r.addInLogDir(b, "copy the truncated segments", text, dir, true)
 		s.Command = withFolder(folder, "cd "+visible.Word(r.pathOfLogDir(dir))+" && "+visible.Command(append(command, folder)...))
 	}
