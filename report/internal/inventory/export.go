@@ -272,7 +272,7 @@ func (e *Export) Print(w io.Writer) error {
 		b.WriteString("\nRedacted: keys, values and header values are replaced by their sizes and SHA-256. This file cannot be\nrestored. To restore the records, keep the copies and export again without --redact.\n")
 	}
 	if e.CSV && e.Lost && !e.Redacted {
-		b.WriteString("\nRecords cannot be restored from a CSV file. To restore them, export them without --format csv too.\n")
+		b.WriteString("\n" + csvIsNotRestorable + "\n")
 	}
 	var details strings.Builder
 	for _, p := range e.List {

@@ -11,6 +11,8 @@ import (
 	"kafsck/report/internal/page"
 )
 
+const csvIsNotRestorable = "Records cannot be restored from a CSV file. To restore them, export them without --format csv too."
+
 // SavedAll reports whether the output has every lost record that a copy among the inputs holds.
 // A partition without a leader has lost nothing yet, so leaving it out does not count.
 func (e *Export) SavedAll() bool {

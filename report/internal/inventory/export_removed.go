@@ -114,7 +114,7 @@ func (e *Export) removedSteps() steps.List {
 		return nil
 	}
 	if e.CSV {
-		return steps.List{runbook.Inspect("Records cannot be restored from a CSV file. To restore them, export them without --format csv too.", "")}
+		return steps.List{runbook.Inspect(csvIsNotRestorable, "")}
 	}
 	var notes words.Phrases
 	var create []removedTopic
