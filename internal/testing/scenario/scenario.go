@@ -61,6 +61,12 @@ func Open(t *testing.T, scenario string, opt incident.Options) *incident.Inciden
 	return inc
 }
 
+// Dir writes the files of a scenario to a temporary directory, which it returns.
+func Dir(t *testing.T, scenario string) string {
+	t.Helper()
+	return logtest.Dir(t, build(t, scenario, new(incident.Options)).spec())
+}
+
 // Partition judges t-0.
 func Partition(t *testing.T, inc *incident.Incident) *incident.Partition {
 	t.Helper()
