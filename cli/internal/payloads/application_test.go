@@ -133,8 +133,9 @@ func (a *application) resume(old, unanswered []*written) {
 		}
 		return
 	}
-	// A coordinator that has lost its newest state gives a producer epoch out again.
-	if a.kind != "transactional" || a.random.IntN(4) > 0 {
+	// A coordinator that has lost its newest state gives a producer epoch out again. If the broker sets the timestamps,
+	// nothing tells equal records from retries then.
+	if a.kind != "transactional" || a.time == "append" || a.random.IntN(4) > 0 {
 		a.producer.Epoch++
 	}
 	a.producer.Sequence = 0

@@ -91,7 +91,7 @@ func checkSaved(t *testing.T, c *cluster, b *broker, saved []exported) {
 		case saved[at].Mark == "duplicate":
 			duplicates[r.offset] = saved[at].MarkOffset
 			unsaved = append(unsaved, r)
-		case saved[at].TransactionState == "open":
+		case saved[at].TransactionState == "open" && r.hasOwnMarker:
 			t.Errorf("offset %d of broker %d was committed, but is exported as open", r.offset, b.id)
 		}
 	}

@@ -14,6 +14,8 @@ type record struct {
 	timestamp int64
 	// outcome is "committed", "aborted" or "open". A record outside of transactions is committed.
 	outcome string
+	// hasOwnMarker is set if the same leader has written the marker. A later one may end another transaction.
+	hasOwnMarker bool
 }
 
 func bodyOf(key, value []byte, header string) string {
@@ -23,9 +25,11 @@ func bodyOf(key, value []byte, header string) string {
 // recordsOf returns the records that a log had before it was cleaned.
 func recordsOf(b *broker) (list []record) {
 	outcome := "open"
+	markerEpoch := int32(-1)
 	for _, w := range slices.Backward(b.log) {
 		if w.Control {
 			outcome = map[bool]string{true: "committed", false: "aborted"}[w.commits]
+			markerEpoch = w.Epoch
 			continue
 		}
 		for i, r := range slices.Backward(w.Records) {
@@ -37,6 +41,7 @@ func recordsOf(b *broker) (list []record) {
 			x.body = bodyOf(r.Key, r.Value, header)
 			if w.Transactional {
 				x.outcome = outcome
+				x.hasOwnMarker = markerEpoch == w.Epoch
 			}
 			list = append(list, x)
 		}

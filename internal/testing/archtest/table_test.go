@@ -6,7 +6,7 @@ import "slices"
 var (
 	helpers  = []string{"internal/formats", "internal/files", "internal/base"}
 	decoders = with(helpers, "batch", "segment", "checkpoint", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest")
-	readers  = with(decoders, "replica", "internal/logs", "internal/logs/epochentries", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/formats/readable", "internal/formats/recordjson", "internal/admin/clusterstate")
+	readers  = with(decoders, "replica", "internal/logs", "internal/logs/counterpart", "internal/logs/epochentries", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/formats/readable", "internal/formats/recordjson", "internal/admin/clusterstate")
 	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/zkstate", "internal/admin/groupreset", "internal/admin/needs")
 	answers  = with(judges, "incident", "repair", "internal/answer", "internal/answer/tails")
 )
@@ -24,7 +24,7 @@ var product = rules{
 		{"internal/testing/fakecluster", with(judges, "incident", "internal/logs/fetched", "internal/testing")},
 		{"internal/testing/plantest", with(answers, "internal/testing")},
 		{"internal/testing/rofstest", []string{"internal/files"}},
-		{"cmd/kafsck-restore", with(helpers, "batch", "export", "internal/logs/fetched", "internal/admin/groupreset", "internal/files/outfile")},
+		{"cmd/kafsck-restore", with(helpers, "batch", "export", "internal/logs/counterpart", "internal/logs/fetched", "internal/admin/groupreset", "internal/files/outfile")},
 
 		{"cli", with(answers, "tui", "report", "export", "query", "internal/search", "repair/apply", "internal/logs/framing", "internal/files/outfile")},
 		{"tui", with(answers, "query", "export", "internal/search")},
@@ -70,6 +70,7 @@ var product = rules{
 		{"manifest", helpers},
 		{"checkpoint", helpers},
 		{"segment", with(helpers, "batch")},
+		{"internal/logs/counterpart", nil},
 		{"internal/logs/framing", []string{"batch"}},
 		{"internal/logs/fetched", with(helpers, "batch")},
 		{"batch", helpers},
