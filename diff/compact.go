@@ -28,7 +28,8 @@ func missingCompacted(log, holder Content, from, end int64) ([]Gone, error) {
 		found = append(found, d.replaced[side]...)
 		for _, c := range d.latest {
 			if c.side == side {
-				found = appendGone(found, Gone{From: c.offset, To: c.offset + 1, Reason: Latest, Unsure: endHolder < endLog})
+				_, isProved := slices.BinarySearch(d.proved[side], c.offset)
+				found = appendGone(found, Gone{From: c.offset, To: c.offset + 1, Reason: Latest, Unsure: endHolder < endLog && !isProved})
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package diff
 
 import (
-	"errors"
 	"iter"
 
 	"kafsck/batch"
@@ -18,8 +17,7 @@ type Content interface {
 	// Blocks yields the blocks that hold an offset in [from, to). An error is a failed
 	// read and ends the iteration.
 	Blocks(from, to int64) iter.Seq2[replica.Block, error]
-	// Records yields the records of one block. Their memory is borrowed until the next step. It yields ErrNoRecords if
-	// this content has only the headers.
+	// Records yields the records of one block. Their memory is borrowed until the next step.
 	Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error]
 	// Lineage returns the epochs of the batches, Cache those of the checkpoint as
 	// loaded, without the entries that the batches contradict.
@@ -28,9 +26,6 @@ type Content interface {
 	// HighWatermark returns the checkpointed high watermark; ok is false without one.
 	HighWatermark() (hw int64, ok bool)
 }
-
-// ErrNoRecords means that a Content has the header of a block but not its records.
-var ErrNoRecords = errors.New("records are not part of this content")
 
 // LogContent is a log on disk as a Content.
 type LogContent struct{ Log *replica.Log }

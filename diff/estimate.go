@@ -7,7 +7,6 @@ import (
 
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/resend"
 	"kafsck/replica"
 )
 
@@ -207,39 +206,4 @@ func recordsOrEpochs(a, b Content, span replica.Span) (d *recordDiff, swapped bo
 		d.endsForked = s.To == span.To
 	}
 	return d, false, nil
-}
-
-// maxRetryBatches limits the memory of retriedByHeaders.
-const maxRetryBatches = 1 << 18
-
-// retriedByHeaders is Retried for the batches whose headers both bundles have. A retry has the producer, the sequence
-// numbers and the length of the first attempt.
-func retriedByHeaders(log, holder Content, gone []Gone) (found []replica.Span, err error) {
-	type attempt struct {
-		recordKey
-		offsets, length int64
-	}
-	attemptOf := func(b *replica.Block) attempt {
-		return attempt{recordKey{producerKey{b.ProducerID, b.ProducerEpoch}, b.BaseSequence}, b.Next() - b.Base, b.Length}
-	}
-	lost := map[attempt]replica.Span{}
-	for _, g := range gone {
-		for b, err := range holder.Blocks(g.From, g.To) {
-			if err != nil {
-				return nil, err
-			}
-			if resend.Numbered(&b) && len(lost) < maxRetryBatches {
-				lost[attemptOf(&b)] = replica.Span{From: b.Base, To: b.Next()}
-			}
-		}
-	}
-	for b, err := range log.Blocks(gone[0].From, math.MaxInt64) {
-		if err != nil {
-			return nil, err
-		}
-		if s, ok := lost[attemptOf(&b)]; ok && resend.Numbered(&b) {
-			found = append(found, s)
-		}
-	}
-	return spans.Merge(found), nil
 }

@@ -133,7 +133,7 @@ func TestLegacyByRecord(t *testing.T) {
 }
 
 // TestLegacyCompacted: the cleaner of old formats leaves wrappers with gaps. A record whose key
-// has a later value is no loss, whatever wrapper it lies in.
+// has a later value is no loss, whatever wrapper it lies in. A tombstone is one beside its key's older value.
 func TestLegacyCompacted(t *testing.T) {
 	m := func(magic int8, offset int64, key, value string) logtest.Message {
 		out := logtest.Message{Magic: magic, Offset: offset, Timestamp: 1000 + offset, Key: []byte(key)}
@@ -152,7 +152,7 @@ func TestLegacyCompacted(t *testing.T) {
 			name       string
 			log        diff.LogContent
 			want, gone string
-		}{{"cleaned", cleaned, "", ""}, {"lossy", lossy, "record-loss [5,6)", "[5,6) 3"}} {
+		}{{"cleaned", cleaned, "", ""}, {"lossy", lossy, "record-loss [4,6)", "[4,6) 3"}} {
 			list, err := diff.Pair(full, c.log, diff.Options{Ruler: -1, Compacted: true})
 			if err != nil {
 				t.Fatal(err)

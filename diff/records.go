@@ -11,6 +11,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/counterpart"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -41,14 +42,29 @@ type entry struct {
 //
 // Source: KafkaApis.handleFetchRequest (maybeConvertFetchedData), RecordsUtil.downConvert.
 func (e *entry) sameRecord(o *entry) bool {
-	if e.content != o.content || e.control != o.control || e.opaque != o.opaque {
+	if e.control != o.control || e.opaque != o.opaque {
 		return false
 	}
-	a, b := e.Magic, o.Magic
-	if a != b && min(a, b) == 0 {
-		return true
+	a, b := e.identity(), o.identity()
+	if e.Magic != o.Magic {
+		a.Body.headers = b.Body.headers
+		if min(e.Magic, o.Magic) == 0 {
+			a.Timestamp = b.Timestamp
+		}
 	}
-	return e.timestamp == o.timestamp && (e.headers == o.headers || a != b)
+	return a.Content() == b.Content()
+}
+
+// body is the hashes of a record's key and value, and of its headers.
+type body struct{ content, headers xxh3.Uint128 }
+
+func (e *entry) identity() counterpart.Record[body] {
+	r := counterpart.Record[body]{Body: body{e.content, e.headers}, Timestamp: e.timestamp, IsAppendTime: e.Attributes.TimestampType() == batch.LogAppendTime}
+	r.Number = counterpart.Number{ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch, Sequence: -1}
+	if e.BaseSequence >= 0 {
+		r.Sequence = batch.IncrementSequence(e.BaseSequence, int32(e.offset-e.Base))
+	}
+	return r
 }
 
 // fill copies the fields by which records are compared.
@@ -99,7 +115,7 @@ func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompress
 func readOr(err, other error) error {
 	var re *segment.ReadError
 	// A batch that exceeds our limit, or whose records a bundle lacks, is not damaged. It just was not read.
-	if errors.As(err, &re) || errors.Is(err, batch.ErrTooLarge) || errors.Is(err, ErrNoRecords) {
+	if errors.As(err, &re) || errors.Is(err, batch.ErrTooLarge) {
 		return err
 	}
 	return other

@@ -93,13 +93,11 @@ func foundAgain(own, kept *incident.Copy, f fork) ([]replica.Span, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The batches of a tiered log's remote part were not compared.
-	found := spans.Clip([]replica.Span{{From: f.offset, To: f.end}}, own.Log.LogStartOffset, f.end)
-	for _, g := range gone {
-		found = spans.Remove(found, g.From, g.To)
+	if gone, _, err = diff.MatchRetries(own.Content(), kept.Content(), gone); err != nil {
+		return nil, err
 	}
-	retried, err := diff.Retried(own.Content(), kept.Content(), gone)
-	return spans.Merge(append(found, retried...)), err
+	// The batches of a tiered log's remote part were not compared.
+	return spans.Gaps(diff.SpansOf(gone), max(f.offset, own.Log.LogStartOffset), f.end), nil
 }
 
 // harmlessGrade takes losses that were never committed. The search is silent on the records that compaction may have

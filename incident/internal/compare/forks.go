@@ -55,32 +55,25 @@ func CountDifferences(p *model.Partition) error {
 	return nil
 }
 
-// discountResent leaves out of the count the records that a producer has sent to both leaders. Those that the old leader
-// did not acknowledge often get the same offsets from the new one.
+// discountResent leaves out of the count the records that both sides have, because a producer has sent them to both leaders.
 func discountResent(d *model.Divergence) error {
 	if d.Kind != diff.EpochFork || d.Count.Estimated {
 		return nil
 	}
-	end := min(d.To, d.A.Log.LogEndOffset, d.B.Log.LogEndOffset)
-	if end <= d.From {
-		return nil
-	}
-	common, err := diff.Held(d.B.Content(), d.A.Content(), []replica.Span{{From: d.From, To: end}})
-	if bundle.IsMissing(err) {
-		d.Count.Estimated = true
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	for _, span := range common {
-		n, exact, err := model.EstimateRecords(d.B, span)
-		if err != nil || !exact {
+	copies := [2]*model.Copy{d.A, d.B}
+	for i, holder := range copies {
+		matches, err := diff.Counterparts(copies[1-i].Content(), holder.Content())
+		if bundle.IsMissing(err) {
 			d.Count.Estimated = true
+			return nil
+		}
+		if err != nil {
 			return err
 		}
-		d.Count.Records[0] = max(d.Count.Records[0]-n, 0)
-		d.Count.Records[1] = max(d.Count.Records[1]-n, 0)
+		for _, m := range matches {
+			n := min(m.To, d.Sides[i].To) - max(m.From, d.From)
+			d.Count.Records[i] = max(d.Count.Records[i]-max(n, 0), 0)
+		}
 	}
 	return nil
 }

@@ -23,17 +23,18 @@ import (
 	"kafsck/replica"
 )
 
-// headersOnly is a log of which only the batch headers are known.
-type headersOnly struct {
+// inMemory is a log without files.
+type inMemory struct {
 	diff.Content
-	blocks []replica.Block
+	blocks  []replica.Block
+	records map[int64][]batch.Record // by base offset
 }
 
-func (h headersOnly) Differing(diff.Content) []replica.Span {
+func (h inMemory) Differing(diff.Content) []replica.Span {
 	return []replica.Span{{From: 0, To: math.MaxInt64}}
 }
 
-func (h headersOnly) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
+func (h inMemory) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 	return func(yield func(replica.Block, error) bool) {
 		for _, b := range h.blocks {
 			if b.Base < to && from <= b.Last && !yield(b, nil) {
@@ -43,11 +44,17 @@ func (h headersOnly) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 	}
 }
 
-func (headersOnly) Records(*replica.Block, *batch.Decompressor) iter.Seq2[batch.Record, error] {
-	return func(yield func(batch.Record, error) bool) { yield(batch.Record{}, diff.ErrNoRecords) }
+func (h inMemory) Records(b *replica.Block, _ *batch.Decompressor) iter.Seq2[batch.Record, error] {
+	return func(yield func(batch.Record, error) bool) {
+		for _, r := range h.records[b.Base] {
+			if !yield(r, nil) {
+				return
+			}
+		}
+	}
 }
 
-func TestLossesFromHeadersAlone(t *testing.T) {
+func TestLossesAreReadOnlyThroughContent(t *testing.T) {
 	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	copies, err := logdir.Discover([]string{dir}, logdir.Options{})
 	if err != nil {
@@ -63,12 +70,18 @@ func TestLossesFromHeadersAlone(t *testing.T) {
 	source := &topics.Source{Inputs: in, Cache: new(topics.Cache)}
 	p := reader.Read(ctx, in, reader.List(in)[0], nil)
 	for _, c := range p.Copies {
-		h := headersOnly{Content: c.Content()}
+		h := inMemory{Content: c.Content(), records: map[int64][]batch.Record{}}
 		for b, err := range c.Log.Blocks(0, math.MaxInt64) {
 			if err != nil {
 				t.Fatal(err)
 			}
 			h.blocks = append(h.blocks, b)
+			for r, err := range h.Content.Records(&b, nil) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				h.records[b.Base] = append(h.records[b.Base], batch.Record{Offset: r.Offset, Timestamp: r.Timestamp, Value: slices.Clone(r.Value)})
+			}
 		}
 		c.Override = h
 		c.Log.Release()
@@ -83,18 +96,7 @@ func TestLossesFromHeadersAlone(t *testing.T) {
 	}
 	crash.Find(in, p)
 	crash.Settle(in, p)
-	if len(want) != 1 || len(p.Losses) != 1 || p.Losses[0].FirstMs > want[0].FirstMs {
-		t.Fatalf("from headers %+v, want one loss that begins no later than %+v", p.Losses, want)
-	}
-	p.Losses[0].FirstMs = want[0].FirstMs // headers give only a bound
-	if *want[0].Records != 100 || !reflect.DeepEqual(p.Losses, want) {
-		t.Errorf("from headers %+v, from files %+v", p.Losses, want)
-	}
-
-	var last error
-	for _, last = range diff.Records(p.Copies[0].Content(), []replica.Span{{From: 0, To: 1}}) {
-	}
-	if !errors.Is(last, diff.ErrNoRecords) {
-		t.Errorf("absent records gave %v, want ErrNoRecords", last)
+	if len(want) != 1 || *want[0].Records != 100 || !reflect.DeepEqual(p.Losses, want) {
+		t.Errorf("from memory %+v, from files %+v", p.Losses, want)
 	}
 }

@@ -8,12 +8,14 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/epoch"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/splice"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -101,6 +103,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	compacted := p.Compacted()
 	estimatesBefore := j.Estimates.Count
 	gone := map[int][]diff.Gone{}
+	resent := map[int][]replica.Span{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
 		list, err := goneFrom(p, leader, h)
@@ -111,17 +114,22 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		if list, err = compare.WithoutCopySkew(p, leader, h, list); err != nil {
 			return nil, nil, err
 		}
-		again, err := diff.Retried(leader.Content(), h.Content(), list)
+		list, retries, err := diff.MatchRetries(leader.Content(), h.Content(), list)
 		if err != nil {
 			return nil, nil, err
 		}
-		if compacted {
-			again = spans.Merge(append(again, storedAsResent(h, list)...))
+		var again []replica.Span
+		for _, r := range retries {
+			again = append(again, r.Span)
 		}
+		if compacted {
+			again = append(again, storedAsResent(h, list)...)
+		}
+		again = spans.Merge(again)
 		for _, s := range again {
 			retried = append(spans.Remove(retried, s.From, s.To), s)
 		}
-		gone[h.Index] = subtract(list, again)
+		gone[h.Index], resent[h.Index] = subtract(list, again), again
 	}
 	estimated := j.Estimates.Count > estimatesBefore
 	witnesses, err := j.witnesses(leader, holders, gone)
@@ -134,22 +142,18 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			grader.from = min(grader.from, list[0].From)
 		}
 	}
-	// Each record is reported for its first holder only, and ranges are split where the holders change.
+	// Each record is reported for one holder only, and ranges are split where the holders change.
 	for i, h := range holders {
-		mine := gone[h.Index]
-		for _, earlier := range holders[:i] {
-			reported, err := diff.Held(h.Content(), earlier.Content(), SpansOf(mine))
-			if err != nil {
-				return nil, nil, err
-			}
-			mine = subtract(mine, reported)
+		mine, err := reportedFor(holders, i, gone, resent)
+		if err != nil {
+			return nil, nil, err
 		}
 		parts := []part{}
 		for _, g := range mine {
 			parts = append(parts, part{Gone: g, copies: []*model.Copy{h}, forked: forked[h.Index]})
 		}
 		for _, later := range holders[i+1:] {
-			also, err := diff.Held(h.Content(), later.Content(), SpansOf(mine))
+			also, err := heldBy(later, h, mine)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -200,6 +204,8 @@ func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
 	for g := range lists.Pointers(list) {
 		if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 			g.Reason = diff.Rotten
+		} else if g.Reason == diff.Latest && isBeforeUncleanElection(p, leader, h.EpochAt(g.From), g.From) {
+			g.Reason, g.Unsure = diff.Other, false
 		}
 	}
 	list = withoutMissed(list, p.MissedRanges())
@@ -207,6 +213,18 @@ func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
 		list = withoutCleaned(p, leader, h, list)
 	}
 	return separateForks(leader, h, list)
+}
+
+// isBeforeUncleanElection reports whether the leader's log goes from an epoch before e to one after an unclean election,
+// around an offset. It has then forked there, even if the cleaner has removed all its own records at those offsets.
+func isBeforeUncleanElection(p *model.Partition, leader *model.Copy, e int32, offset int64) bool {
+	epochs := leader.Log.Credible()
+	next, found := lists.Find(epochs, func(x epoch.Entry) bool { return x.StartOffset > offset })
+	own := epochs.EpochFor(offset)
+	if !found || own < 0 || own >= e {
+		return false
+	}
+	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && e < c.LeaderEpoch && c.LeaderEpoch <= next.Epoch })
 }
 
 // separateForks corrects the reason for records of another history at offsets where the leader's log is

@@ -26,7 +26,7 @@ func goneBesideOutline(p *model.Partition, outline, holder *model.Copy) ([]diff.
 			holes = append(holes, diff.Gone{From: s.From, To: s.To, Reason: diff.Absent, Unsure: true})
 		}
 	}
-	gone = append(gone, subtract(holes, SpansOf(gone))...)
+	gone = append(gone, subtract(holes, diff.SpansOf(gone))...)
 	lists.SortStableBy(gone, func(g diff.Gone) int64 { return g.From })
 	start, end := outline.Content().Bounds()
 	if holder.State == replica.Live || max(start, from) >= min(end, holder.Log.LogEndOffset) {
@@ -37,10 +37,10 @@ func goneBesideOutline(p *model.Partition, outline, holder *model.Copy) ([]diff.
 	if err != nil {
 		return nil, err
 	}
-	same := spans.Gaps(SpansOf(differing), max(start, from), end)
+	same := spans.Gaps(diff.SpansOf(differing), max(start, from), end)
 	gone = subtract(gone, same)
 	others := lists.Filter(differing, func(g diff.Gone) bool { return g.Reason == diff.Other && !p.CompactedAt(g.From) })
-	gone = append(gone, subtract(others, SpansOf(gone))...)
+	gone = append(gone, subtract(others, diff.SpansOf(gone))...)
 	lists.SortStableBy(gone, func(g diff.Gone) int64 { return g.From })
 	return gone, nil
 }
@@ -66,7 +66,7 @@ func inOtherEpochs(p *model.Partition, outline, holder *model.Copy, from int64) 
 			{From: max(begin, leader.LogEndOffset), To: r.To, Reason: diff.Absent},
 		} {
 			if g.From < g.To {
-				gone = append(gone, subtract([]diff.Gone{g}, spans.Merge(SpansOf(gone)))...)
+				gone = append(gone, subtract([]diff.Gone{g}, spans.Merge(diff.SpansOf(gone)))...)
 			}
 		}
 	}

@@ -77,7 +77,7 @@ func (w storedGrade) isDoubted(e int32) bool {
 func storedAsResent(holder *model.Copy, gone []diff.Gone) (resent []replica.Span) {
 	if grade := gradeStoredWith(holder); grade != nil {
 		for _, r := range grade.Resent {
-			resent = append(resent, spans.Clip(SpansOf(gone), r.From, r.To)...)
+			resent = append(resent, spans.Clip(diff.SpansOf(gone), r.From, r.To)...)
 		}
 	}
 	return resent

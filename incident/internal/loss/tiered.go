@@ -21,7 +21,7 @@ func belowSegments(p *model.Partition, leader, holder *model.Copy, removed []dif
 	for _, s := range p.ReplacedBelowSegments(leader, holder) {
 		replaced = append(replaced, diff.Gone{From: s.From, To: s.To, Reason: diff.Other})
 	}
-	gone := append(subtract(removed, SpansOf(replaced)), replaced...)
+	gone := append(subtract(removed, diff.SpansOf(replaced)), replaced...)
 	lists.SortStableBy(gone, func(g diff.Gone) int64 { return g.From })
 	return gone
 }

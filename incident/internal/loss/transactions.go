@@ -112,7 +112,7 @@ func findMarkers(c diff.Content, runs []inTransaction) error {
 			continue
 		}
 		for r, err := range c.Records(&b, d) {
-			if _, failed := errors.AsType[*segment.ReadError](err); failed || errors.Is(err, diff.ErrNoRecords) {
+			if _, failed := errors.AsType[*segment.ReadError](err); failed {
 				return err
 			}
 			marker, err := batch.ParseControl(r.Key, r.Value)

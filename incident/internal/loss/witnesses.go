@@ -106,7 +106,7 @@ func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.
 // watermarkWitness uses the high watermark of one holder as evidence.
 func watermarkWitness(p *model.Partition, leader, c *model.Copy, holders []*model.Copy, gone []diff.Gone) (*commitment.HighWatermark, error) {
 	w := datedWatermark(p, c)
-	spans := SpansOf(gone)
+	spans := diff.SpansOf(gone)
 	for _, o := range append([]*model.Copy{leader}, holders...) {
 		if o == c || !o.State.Served() {
 			continue
@@ -160,13 +160,6 @@ func shareLater(a, b *model.Copy, e int32) bool {
 		}
 	}
 	return false
-}
-
-func SpansOf(gone []diff.Gone) (out []replica.Span) {
-	for _, g := range gone {
-		out = append(out, replica.Span{From: g.From, To: g.To})
-	}
-	return out
 }
 
 // logStartWitnesses prepares the log starts of live replicas that lie above some lost
@@ -303,7 +296,7 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	}
 	w := &commitment.Acks{Source: log.Name}
 	for _, h := range holders {
-		for r, err := range diff.Records(h.Content(), SpansOf(gone[h.Index])) {
+		for r, err := range diff.Records(h.Content(), diff.SpansOf(gone[h.Index])) {
 			if err != nil {
 				return nil, err
 			}

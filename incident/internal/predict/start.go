@@ -10,7 +10,6 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/agreement"
-	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
 	"kafsck/incident/internal/reader"
@@ -246,7 +245,7 @@ func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []rep
 		if err != nil {
 			return nil, err
 		}
-		ranges = spans.Intersect(ranges, spans.Merge(append(p.ReplacedBelowSegments(other, c), loss.SpansOf(missing)...)))
+		ranges = spans.Intersect(ranges, spans.Merge(append(p.ReplacedBelowSegments(other, c), diff.SpansOf(missing)...)))
 	}
 	if last := lists.LastOrNil(c.Log.Lineage); c.State == replica.Live && (last == nil || last.To >= c.Log.LogStartOffset) {
 		// Records below the log start have expired already, so nobody misses them. If the entire log lies below it, the
