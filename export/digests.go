@@ -5,15 +5,16 @@ import (
 
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/threshold"
+	"kafsck/internal/logs/counterpart"
 )
 
-// digest is what a comparison needs of a record of the new log. It takes 88 bytes.
+// digest is what a comparison needs of a record of the new log. It takes 80 bytes.
 type digest struct {
-	offset, timestamp  int64
-	sequence           sequenceKey
-	key, body, content sum
-	epoch              int32
-	hasKey             bool
+	counterpart.Record[sum]
+	offset int64
+	key    sum
+	epoch  int32
+	hasKey bool
 }
 
 // maxDigests is how many digests are kept between passes under the default memory budget.
@@ -79,8 +80,7 @@ func (c *comparison) readDigests(log *Source, yield func(*digest, error) bool) {
 		if !isVisible || isOlder && !keeps { // a later pass may have a lower epoch
 			continue
 		}
-		d = digest{offset: r.Offset, timestamp: r.Timestamp, epoch: r.LeaderEpoch, sequence: sequenceKey{r.ProducerID, r.ProducerEpoch, r.Sequence}, key: sumOf(r.Key), hasKey: r.Key != nil}
-		d.body, d.content = c.h.of(r)
+		d = digest{Record: c.h.of(r), offset: r.Offset, epoch: r.LeaderEpoch, key: sumOf(r.Key), hasKey: r.Key != nil}
 		keeps = keeps && len(kept) < limit
 		if keeps {
 			kept = append(kept, d)

@@ -104,7 +104,8 @@ const (
 	Absent     MarkKind = "absent"     // the new log has neither the record nor a newer one with its key
 	Superseded MarkKind = "superseded" // the new log has a newer record of its key
 	Duplicate  MarkKind = "duplicate"  // the new log has it at another offset
-	// NotCompared means that the new log is in a bundle that lacks its records.
+	// NotCompared means that the inputs cannot decide. A bundle lacks the records of the new log, or that log has the
+	// same key and value under a timestamp that its broker has set.
 	NotCompared MarkKind = "unknown"
 )
 

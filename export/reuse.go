@@ -21,7 +21,8 @@ func (c *comparison) noteReuse(r *digest) {
 			c.byPosition[position{e.epoch, e.offset}] = i
 		}
 	}
-	if i, ok := c.byPosition[position{r.epoch, r.offset}]; ok && c.entries[i].content != r.content {
+	i, ok := c.byPosition[position{r.epoch, r.offset}]
+	if ok && (c.entries[i].body != r.Body || c.entries[i].timestamp != r.Timestamp) {
 		c.reusedFrom[r.epoch] = r.offset
 	}
 }

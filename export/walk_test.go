@@ -145,7 +145,7 @@ topic t-0 ; segment 0
 batch base=0 records=1 epoch=1 key=old value=v ts=1000
 batch base=1 records=1 epoch=2 key=k2 value=new ts=2001
 batch base=2 records=1 epoch=2 key=k3 value=again ts=1003
-batch base=3 records=1 epoch=2 key=k4 value=mine ts=9999 pid=7 pepoch=0 seq=5
+batch base=3 records=1 epoch=2 key=k4 value=mine ts=1006 pid=7 pepoch=0 seq=5
 batch base=4 records=1 epoch=2 key=k5 value=aborted pid=9 pepoch=0 seq=0 txn
 marker base=5 abort pid=9 pepoch=0 epoch=2
 batch base=6 records=1 epoch=2 key=k2 value=newest ts=2005`)

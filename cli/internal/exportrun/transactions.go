@@ -21,7 +21,7 @@ import (
 type splitTransaction struct {
 	holder   *incident.Copy
 	loss     *incident.Loss
-	producer int64
+	producer int64 // or anyProducer
 	from, to int64 // the transaction's offsets before the divergence
 	cause    string
 	// aborted marks the opposite case: an ABORT marker was lost, so the producer's next COMMIT
@@ -30,6 +30,8 @@ type splitTransaction struct {
 	// committedElsewhere means that the holder has no marker that shows the commit.
 	committedElsewhere bool
 }
+
+const anyProducer = -1
 
 // splitTransactions finds the transactions whose first records do not have their true outcome in the
 // leader's log.
@@ -129,7 +131,10 @@ func (c *splitTransaction) holderWithRecords(p *incident.Partition) *incident.Co
 // source narrows s, which reads the copy that has the transaction, to the transaction's records
 // before the divergence.
 func (c *splitTransaction) source(s *export.Source) (*export.Source, receipt.Loss) {
-	s.From, s.To, s.Producer, s.Committed = c.from, c.to, &c.producer, c.committedElsewhere
+	s.From, s.To, s.Committed = c.from, c.to, c.committedElsewhere
+	if c.producer != anyProducer {
+		s.Producer = &c.producer
+	}
 	s.Lost = &export.Lost{Committed: string(commitment.Yes), Acknowledged: string(c.loss.Acknowledged), Cause: c.cause}
 	r := rangeOf(c.loss, receipt.SavedAll)
 	r.From = &c.from

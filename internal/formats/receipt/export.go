@@ -31,6 +31,8 @@ type ExportedPartition struct {
 	Groups []groupreset.Reader `json:"groups,omitempty"`
 	// Resumed has, by group, the first offset that it committed after the crash or the election.
 	Resumed map[string]int64 `json:"resumed,omitempty"`
+	// Taken are the offsets of the leader's log whose records stand for records that are not in the export.
+	Taken []EpochRange `json:"taken,omitempty"`
 	// GivenUp is set if the export leaves out the lost records because the operator has given them up.
 	GivenUp bool `json:"givenUp,omitempty"`
 	// Hanging are the first offsets of the hanging transactions that were not committed.

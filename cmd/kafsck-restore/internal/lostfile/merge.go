@@ -118,6 +118,7 @@ func (p *Partition) mergeParts() error {
 			continue
 		}
 		p.Described = cmp.Or(p.Described, &receipt.ExportedPartition{})
+		p.Described.Taken = append(p.Described.Taken, d.Taken...)
 		known := p.Ranges()
 		for _, l := range d.Ranges {
 			if !slices.ContainsFunc(known, func(other receipt.Loss) bool { return reflect.DeepEqual(l, other) }) {

@@ -91,14 +91,16 @@ func TestOutcomes(t *testing.T) {
 		"equal records are counted":                {lost: ticks, live: []rec{{text: "t=x", ms: 1, by: putBack}, {text: "t=x", ms: 1, by: writer}}, want: "present restored missing"},
 		"a retry is the record with its sequence":  {lost: ticks, appendTime: true, live: []rec{{text: "t=x", sequence: 52}}, want: "missing missing present"},
 		"the producer's next equal record":         {lost: ticks, live: []rec{{text: "t=x", ms: 1, sequence: 53}}, want: "missing missing missing"},
+		"a producer epoch is given out again":      {lost: abc, live: []rec{{text: "a=1", ms: 9, sequence: 50}}, want: "missing missing missing"},
 		"an aborted copy is no copy":               {lost: abc[:1], live: []rec{{text: "a=1", ms: 1, by: putBack, state: open}, {by: putBack, marker: abort}}, want: "missing"},
 
-		"append time: earlier run":            {appendTime: true, lost: ticks, live: []rec{{text: "t=x", by: writer}, {text: "t=x", by: writer}}, want: "restored restored missing"},
-		"append time: PutBack":                {appendTime: true, lost: abc, live: []rec{{text: "a=1", by: putBack}, {text: "z=1", by: stranger}, {text: "b=1", by: putBack}}, want: "present present missing"},
-		"append time: a producer of its own":  {appendTime: true, lost: abc, live: []rec{{text: "a=1", by: stranger}, {text: "z=1", by: stranger}}, want: "missing missing missing"},
-		"append time: an old producer":        {appendTime: true, lost: abc, live: []rec{{text: "a=1", by: stranger, sequence: 80}}, want: "missing missing missing"},
-		"append time: the ticks go on":        {appendTime: true, lost: ticks, live: []rec{{text: "t=x", session: 1}}, want: "missing missing missing"},
-		"append time: retry in a new session": {appendTime: true, lost: abc, live: []rec{{text: "c=1", session: 1}, {text: "z=1", session: 1}, {text: "a=1", session: 1}}, want: "missing missing present"},
+		"append time: earlier run":           {appendTime: true, lost: ticks, live: []rec{{text: "t=x", by: writer}, {text: "t=x", by: writer}}, want: "restored restored missing"},
+		"append time: PutBack":               {appendTime: true, lost: abc, live: []rec{{text: "a=1", by: putBack}, {text: "z=1", by: stranger}, {text: "b=1", by: putBack}}, want: "present present missing"},
+		"append time: a producer of its own": {appendTime: true, lost: abc, live: []rec{{text: "a=1", by: stranger}, {text: "z=1", by: stranger}}, want: "missing missing missing"},
+		"append time: an old producer":       {appendTime: true, lost: abc, live: []rec{{text: "a=1", by: stranger, sequence: 80}}, want: "missing missing missing"},
+		"append time: the ticks go on":       {appendTime: true, lost: ticks, live: []rec{{text: "t=x", session: 1}}, want: "missing missing missing"},
+		"append time: a new session":         {appendTime: true, lost: abc, live: []rec{{text: "c=1", session: 1}}, want: "missing missing missing"},
+		"append time: a new producer ticks":  {appendTime: true, lost: ticks, live: []rec{{text: "t=x", by: stranger}}, want: "missing missing missing"},
 
 		"last values and tombstones":   {compacted: true, lost: updates, want: "replaced missing replaced missing"},
 		"written since":                {compacted: true, lost: updates, live: []rec{{text: "a=", ms: 9, by: stranger}}, want: "replaced superseded replaced missing"},
@@ -133,6 +135,24 @@ func TestOutcomes(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %v, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestARecordOfTheLeaderStandsForOnlyOne(t *testing.T) {
+	lost := &lostfile.Record{Head: lostfile.Head{Offset: fork + 1, Epoch: 1, ProducerID: none, Sequence: none}, State: export.None, Body: body("t=x")}
+	for want, taken := range map[receipt.Outcome][]receipt.EpochRange{
+		receipt.Missing: {{Epoch: 2, From: fork, To: fork + 1}},
+		receipt.Present: {{Epoch: 3, From: fork, To: fork + 1}},
+	} {
+		p, err := Load(func(yield func(*lostfile.Record, error) bool) { yield(lost, nil) }, 1, Options{Writer: writer, Rewriter: rewriter, Taken: taken})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Observe(&Live{Offset: fork, Epoch: 2, ProducerID: none, Sequence: none, Body: lost.Body})
+		p.Decide()
+		if got, _ := p.Outcome(0); got != want {
+			t.Errorf("with %v taken, the record is %s", taken, got)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/internal/base/spans"
 )
 
 // Live is a data record of the live log.
@@ -30,12 +31,12 @@ type seen struct {
 // producer is what the log has shown about a producer since the fork. Where the broker sets the
 // timestamps, that is all that distinguishes a copy of a lost record from a new, equal record.
 type producer struct {
-	// movedOn: it has written something new, so its retries of lost records are over.
-	movedOn bool
 	// replaying: it is new, and all that it wrote are lost records in their order, as with
 	// PutBack.java. They are in replayed, until the end of the log confirms that.
 	replaying bool
 	replayed  []replay
+	// isDistinct is set if one of them was lost only once. Values that repeat, such as heartbeats, show no replay.
+	isDistinct bool
 }
 
 type replay struct {
@@ -119,11 +120,9 @@ func (p *Partition) expected(s *seen) int32 {
 // observeOther takes in a record of another producer that readers can see.
 func (p *Partition) observeOther(s *seen, transactional bool) {
 	i := p.copyOf(s)
-	if i == none && (s.appendTime || p.untimed) {
-		var replayed bool
-		if i, replayed = p.untimedCopyOf(s, transactional); replayed {
-			return
-		}
+	isUntimed := s.appendTime || p.untimed
+	if i == none && isUntimed && p.mayBeReplayed(s, transactional) {
+		return
 	}
 	if i == none {
 		p.noteOther(s.key, s.position(), s.timestamp, s.body)
@@ -139,9 +138,14 @@ func (p *Partition) copyOf(s *seen) int32 {
 			return p.originalOf(i) // a replica that has it leads again
 		}
 	}
-	if !p.Redirected && s.producerID >= 0 {
-		if same := p.bySequence.equal(&s.entry); len(same) > 0 && !p.hasReusedSequence(s, &p.entries[same[0]]) {
-			return same[0] // its producer's retry
+	if p.isTaken(s) {
+		return none
+	}
+	if !p.Redirected {
+		for _, i := range p.bySequence.equal(&s.entry) {
+			if s.identity(s.appendTime).IsRetryOf(p.entries[i].identity(s.appendTime)) {
+				return p.originalOf(i)
+			}
 		}
 	}
 	if s.appendTime {
@@ -161,9 +165,14 @@ func (p *Partition) copyOf(s *seen) int32 {
 	return i
 }
 
-// untimedCopyOf is copyOf for records whose timestamps cannot be compared. If replayed is set,
-// s has been put aside until the rest of its producer's records are known.
-func (p *Partition) untimedCopyOf(s *seen, transactional bool) (i int32, replayed bool) {
+// isTaken reports whether the export has found that s stands for a record which is not lost.
+func (p *Partition) isTaken(s *seen) bool {
+	return !p.Redirected && spans.OverlapsSorted(p.taken[s.epoch], s.offset, s.offset+1)
+}
+
+// mayBeReplayed takes a record whose timestamp cannot be compared. It reports whether it has put s aside until the rest
+// of its producer's records are known.
+func (p *Partition) mayBeReplayed(s *seen, transactional bool) bool {
 	from := p.producers[s.producerID]
 	if from == nil {
 		// Compaction and retention may have removed a new producer's first records.
@@ -175,31 +184,27 @@ func (p *Partition) untimedCopyOf(s *seen, transactional bool) (i int32, replaye
 	if len(group) > 0 && !s.appendTime && p.entries[group[0]].timestamp >= 0 {
 		group = nil
 	}
-	if from.replaying {
-		previous := int32(none)
-		if n := len(from.replayed); n > 0 {
-			previous = from.replayed[n-1].entry
-		}
-		if at, _ := slices.BinarySearch(group, previous+1); at < len(group) {
-			from.replayed = append(from.replayed, replay{s.offset, s.timestamp, s.epoch, group[at]})
-			return none, true
-		}
-		for _, r := range from.replayed {
-			p.noteOther(p.entries[r.entry].key, position{r.offset, r.epoch}, r.timestamp, p.entries[r.entry].body)
-		}
-		from.replaying, from.replayed = false, nil
+	if !from.replaying {
+		return false
 	}
-	if p.Redirected || s.epoch <= p.last.epoch {
-		return none, false
+	previous := int32(none)
+	if n := len(from.replayed); n > 0 {
+		previous = from.replayed[n-1].entry
 	}
-	// A producer retries before it writes anything new: without idempotence, or under a new epoch.
-	if len(group) == 1 && !from.movedOn {
-		if e := &p.entries[group[0]]; e.producerID == s.producerID && (s.producerID < 0 || s.producerEpoch > e.producerEpoch) && !transactional {
-			return group[0], false
-		}
+	if at, _ := slices.BinarySearch(group, previous+1); at < len(group) && !p.isTaken(s) {
+		from.replayed = append(from.replayed, replay{s.offset, s.timestamp, s.epoch, group[at]})
+		from.isDistinct = from.isDistinct || len(group) == 1
+		return true
 	}
-	from.movedOn = true
-	return none, false
+	p.rejectReplay(from)
+	return false
+}
+
+func (p *Partition) rejectReplay(from *producer) {
+	for _, r := range from.replayed {
+		p.noteOther(p.entries[r.entry].key, position{r.offset, r.epoch}, r.timestamp, p.entries[r.entry].body)
+	}
+	from.replaying, from.replayed = false, nil
 }
 
 func (p *Partition) wroteLostRecords(producerID int64) bool {
@@ -215,6 +220,9 @@ func (p *Partition) wroteLostRecords(producerID int64) bool {
 // acceptReplays counts the records of the producers that wrote nothing but lost records as copies.
 func (p *Partition) acceptReplays() {
 	for _, from := range p.producers {
+		if !from.isDistinct {
+			p.rejectReplay(from)
+		}
 		for _, r := range from.replayed {
 			i := r.entry
 			if p.entries[i].found >= restored {

@@ -16,7 +16,10 @@ import (
 
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/export"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/counterpart"
 )
 
 // Options describe the topic that the records go to.
@@ -30,6 +33,8 @@ type Options struct {
 	// Writer is the producer id with which lost records are sent. Rewriter is the one with which
 	// someone else's value is written again after a lost record overtook it.
 	Writer, Rewriter int64
+	// Taken is as in the export's description of the partition.
+	Taken []receipt.EpochRange
 }
 
 // Partition is the lost records of one partition and what the live log has shown about them.
@@ -53,7 +58,8 @@ type Partition struct {
 	repeated  map[int32]bool      // by entry; see Repeated
 	originals map[int32]int32     // by resent entry
 	written   []written
-	marks     []mark // only if not Redirected
+	marks     []mark           // only if not Redirected
+	taken     map[int32][]span // Options.Taken by leader epoch, merged
 	// pending has the records of each producer's open transaction that matter for a lost record if it commits.
 	pending   map[int64][]seen
 	producers map[int64]*producer
@@ -71,6 +77,8 @@ type Partition struct {
 }
 
 type sum = xxh3.Uint128
+
+type span struct{ From, To int64 }
 
 func compareSums(a, b sum) int { return cmp.Or(cmp.Compare(a.Hi, b.Hi), cmp.Compare(a.Lo, b.Lo)) }
 
@@ -109,6 +117,11 @@ type entry struct {
 
 func (e *entry) position() position { return position{e.offset, e.epoch} }
 
+func (e *entry) identity(isAppendTime bool) counterpart.Record[sum] {
+	number := counterpart.Number{ProducerID: e.producerID, ProducerEpoch: e.producerEpoch, Sequence: e.sequence}
+	return counterpart.Record[sum]{Body: e.body, Timestamp: e.timestamp, IsAppendTime: isAppendTime, Number: number}
+}
+
 // kind says whether a lost record may be sent at all.
 type kind uint8
 
@@ -146,6 +159,13 @@ func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Pa
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64, reusedFrom: notReused,
 		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
 		pending: map[int64][]seen{}, producers: map[int64]*producer{}, originals: map[int32]int32{}}
+	p.taken = map[int32][]span{}
+	for _, r := range o.Taken {
+		lists.AppendAt(p.taken, r.Epoch, span{r.From, r.To})
+	}
+	for epoch, list := range p.taken {
+		p.taken[epoch] = spans.Merge(list)
+	}
 	if o.Compacted {
 		p.keys = make([]key, 0, count)
 	}

@@ -33,10 +33,9 @@ func (p *Partition) findResent() {
 	}
 }
 
-// isRetry compares two entries with the same sequence number and body. A cluster that has lost its metadata gives a
-// producer id out again, so the timestamps must agree too unless the brokers have set them.
+// isRetry compares two lost records. One leader appends each sequence number once.
 func (p *Partition) isRetry(a, b *entry) bool {
-	return a.epoch != b.epoch && (p.appendTime || a.timestamp == b.timestamp)
+	return a.epoch != b.epoch && a.identity(p.appendTime).IsRetryOf(b.identity(p.appendTime))
 }
 
 // originalOf returns the entry that is sent in place of entry i. That is i itself, unless it was resent.

@@ -54,12 +54,6 @@ func (p *Partition) inPlace(s *seen) int32 {
 	return same[0]
 }
 
-// hasReusedSequence reports whether s, which has the sequence number and body of e, is a new record and no retry. A cluster
-// that has gone back to a snapshot gives out its producer ids again too.
-func (p *Partition) hasReusedSequence(s *seen, e *entry) bool {
-	return s.offset >= p.reusedFrom && !s.appendTime && s.timestamp > e.timestamp
-}
-
 // isLaterByTime reports whether offsets were used again, and a live record is later than e by its timestamp. An equal
 // timestamp is enough only where the record cannot be from before the fork.
 func (p *Partition) isLaterByTime(offset, timestamp int64, e *entry) bool {

@@ -56,6 +56,9 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 	writer := WriterID(p.Lost.Topic)
 	options := match.Options{Compacted: p.topic.Compacted, Redirected: p.redirected(), Writer: writer, Rewriter: writer + 1}
 	options.Output = slices.ContainsFunc(p.run.Export.Pipelines, func(x *groupreset.Pipeline) bool { return slices.Contains(x.Outputs, p.Lost.Topic) })
+	if d := p.Lost.Described; d != nil {
+		options.Taken = d.Taken
+	}
 	if p.records, err = match.Load(p.Lost.Records(), p.Lost.Count, options); err != nil {
 		return err
 	}
