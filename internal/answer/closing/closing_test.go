@@ -219,7 +219,7 @@ func TestTransactions(t *testing.T) {
 	checkRows(t, []row{
 		{"Aborted records need not come back", plain + oldLeader + write + abort, healed, "", "1 aborted, passes"},
 		{"Committed ones do, without their marker", lost, healed, "", "1 missing, gap 5..6 yes"},
-		{"A transaction may repeat them with new timestamps", lost, healed + write + commit, "", "1 restored, passes"},
+		{"An equal value with a new timestamp is another record", lost, healed + write + commit, "", "1 missing, gap 5..6 yes"},
 		{"An aborted copy does not count", lost, healed + write + abort, "", "1 missing, gap 5..6 yes"},
 		{"Nor does one that is still open", lost, healed + write, "", "1 missing, gap 5..6 yes"},
 		{"An aborted value supersedes nothing", compact + oldLeader + "batch key=a\n" + write + abort + "hw 8", compact + newLeader, "", "1 aborted, 1 missing, gap 5..6 yes"},

@@ -44,7 +44,7 @@ func (a *account) findNewTimes(firstLostMs int64) *newTimes {
 	t := &newTimes{oldestMs: math.MaxInt64, searched: true}
 	givesUp := func() bool { return t.oldestMs <= firstLostMs }
 	if a.leader != nil {
-		t.searched = a.eachNewRecord(func(r record) { t.oldestMs = min(t.oldestMs, r.writtenMs) }, givesUp)
+		t.searched = a.eachNewRecord(func(r record) { t.oldestMs = min(t.oldestMs, r.Timestamp) }, givesUp)
 	}
 	if givesUp() {
 		t.oldestMs = math.MinInt64

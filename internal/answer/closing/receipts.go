@@ -196,8 +196,8 @@ func (a *account) proofOfRecord(x *lack, lost *record) (best proof) {
 
 func (r *receiptRange) isCopy(lost, found *record) bool {
 	// A record that was present may have been written again by a pipeline, with a new timestamp.
-	anyTime := found.appendTime || r.Outcomes[receipt.Present] > 0
-	return lost.body == found.body && (anyTime || lost.writtenMs == found.writtenMs)
+	anyTime := found.IsAppendTime || r.Outcomes[receipt.Present] > 0
+	return lost.Body == found.Body && (anyTime || lost.Timestamp == found.Timestamp)
 }
 
 // leftOutFates are the fates of the records that a restore leaves out on purpose. A marker is matched, but not counted.

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/counterpart"
 	"kafsck/replica"
 )
 
@@ -15,36 +16,31 @@ var seed = maphash.MakeSeed()
 
 // record is what the check needs to recognise a record wherever it is.
 type record struct {
-	// key is a hash of the key, and body one of the key, the value and the headers.
-	key, body         uint64
-	offset, writtenMs int64
-	// appendTime is set if the broker chose the timestamp, so that a restore cannot keep it.
-	appendTime               bool
-	transactional, tombstone bool
-}
-
-// identity is a hash of all that a restore keeps of a record.
-func (r *record) identity() uint64 {
-	if r.appendTime {
-		return maphash.Comparable(seed, r.body)
-	}
-	return maphash.Comparable(seed, [2]uint64{r.body, uint64(r.writtenMs)})
+	counterpart.Record[uint64]
+	key       uint64 // a hash of the key
+	offset    int64
+	tombstone bool
 }
 
 // recordsOf yields the records of a batch. An error ends it.
 func recordsOf(l *replica.Log, b *replica.Block, d *batch.Decompressor) iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		l.CompareWithBundles(false)
-		x := record{appendTime: b.Attributes.TimestampType() == batch.LogAppendTime, transactional: b.Attributes.Transactional()}
+		var x record
+		x.IsAppendTime = b.Attributes.TimestampType() == batch.LogAppendTime
+		x.Number = counterpart.Number{ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch, Sequence: -1}
 		for r, err := range l.RecordsOf(b, d) {
 			var headers []byte
 			if len(r.Headers) > 0 {
 				headers = r.Headers[0].Value // it is the hash of all of them
 			}
 			x.key = maphash.Bytes(seed, r.Key)
-			x.body = maphash.Comparable(seed, [3]uint64{x.key, maphash.Bytes(seed, r.Value), maphash.Bytes(seed, headers)})
+			x.Body = maphash.Comparable(seed, [3]uint64{x.key, maphash.Bytes(seed, r.Value), maphash.Bytes(seed, headers)})
 			x.offset = r.Offset
-			x.writtenMs = r.Timestamp
+			x.Timestamp = r.Timestamp
+			if b.BaseSequence >= 0 {
+				x.Sequence = batch.IncrementSequence(b.BaseSequence, int32(r.Offset-b.Base))
+			}
 			x.tombstone = r.Value == nil
 			if !yield(x, err) || err != nil {
 				return

@@ -2,10 +2,12 @@ package closing
 
 import (
 	"cmp"
+	"hash/maphash"
 	"math"
 	"slices"
 
 	"kafsck/internal/answer/keep"
+	"kafsck/internal/base/producerids"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
@@ -100,9 +102,9 @@ func (a *account) noteLastRecords(last map[uint64]position, x *lack, from int64)
 
 // wanted indexes the pending records for one search.
 type wanted struct {
-	// byIdentity has all of them. A pipeline gives new timestamps to what it writes again, so byBody has those of
-	// transactions, and predicted has those that a restore expects from a pipeline.
-	byIdentity, byBody, predicted index
+	// byContent has all of them, and byRequest those whose retries can be recognised. A restore keeps the timestamps unless the
+	// broker sets them, so untimed has the others. predicted has those that a restore expects from a pipeline.
+	byContent, byRequest, untimed, predicted index
 	// newest describes the records that the new log has for each of their keys, if the topic is compacted.
 	newest map[uint64]newestValue
 	left   int
@@ -115,11 +117,15 @@ func (a *account) indexPending() *wanted {
 	w := &wanted{newest: map[uint64]newestValue{}, left: len(a.pending)}
 	for i := range slices.Backward(a.pending) {
 		r := &a.pending[i]
-		w.byIdentity.push(r.identity(), r)
+		w.byContent.push(maphash.Comparable(seed, r.Content()), r)
+		if request, ok := r.Request(); ok {
+			w.byRequest.push(maphash.Comparable(seed, request), r)
+		}
+		if r.IsAppendTime {
+			w.untimed.push(r.Body, r)
+		}
 		if r.leftOut == receipt.Reproduced {
-			w.predicted.push(r.body, r)
-		} else if r.transactional {
-			w.byBody.push(r.body, r)
+			w.predicted.push(r.Body, r)
 		}
 		if a.old.Compacted() {
 			w.newest[r.key] = newestValue{math.MinInt64, math.MinInt64}
@@ -167,7 +173,7 @@ func (v newestValue) supersedes(r *pending) bool {
 	if r.lack.removed {
 		return v.offset > r.offset
 	}
-	return v.writtenMs >= r.writtenMs
+	return v.writtenMs >= r.Timestamp
 }
 
 // searchRange passes on the records that the new log has at some offsets, as l shows them. It returns what l does not show.
@@ -198,12 +204,18 @@ func (a *account) searchRange(l *replica.Log, from, to int64, use func(record), 
 
 // match lets a record of the new log account for at most one pending record, or else notes it as a value of its key.
 func (a *account) match(w *wanted, found *record) {
-	r := w.byIdentity.pop(found.identity())
-	if r == nil {
-		r = w.predicted.pop(found.body)
+	var r *pending
+	if request, ok := found.Request(); ok {
+		r = w.byRequest.pop(maphash.Comparable(seed, request))
 	}
-	if r == nil && found.transactional {
-		r = w.byBody.pop(found.body)
+	if r == nil {
+		r = w.byContent.pop(maphash.Comparable(seed, found.Content()))
+	}
+	if r == nil {
+		r = w.predicted.pop(found.Body)
+	}
+	if r == nil && producerids.IsRestore(found.ProducerID) {
+		r = w.untimed.pop(found.Body)
 	}
 	if r != nil {
 		r.settled = true
@@ -215,7 +227,7 @@ func (a *account) match(w *wanted, found *record) {
 	if newest, ok := w.newest[found.key]; ok {
 		newest.offset = max(newest.offset, found.offset)
 		if found.offset >= a.from {
-			newest.writtenMs = max(newest.writtenMs, found.writtenMs)
+			newest.writtenMs = max(newest.writtenMs, found.Timestamp)
 		}
 		w.newest[found.key] = newest
 	}
