@@ -69,20 +69,11 @@ func historyOfName(p *model.Partition) []kraft.Change {
 // unelectedEpoch returns the last epoch of a log's batches that is above those of a partition's changes, or that had no leader.
 func unelectedEpoch(l *replica.Log, changes []kraft.Change) (int32, bool) {
 	for _, r := range slices.Backward(l.Lineage) {
-		if hadNoLeader(r.Epoch, changes) && !mayBeDamagedHeader(l, r) {
+		if model.HadNoLeader(r.Epoch, changes) && !mayBeDamagedHeader(l, r) {
 			return r.Epoch, true
 		}
 	}
 	return 0, false
-}
-
-func hadNoLeader(leaderEpoch int32, changes []kraft.Change) bool {
-	if leaderEpoch > lists.Last(changes).LeaderEpoch {
-		return true
-	}
-	// The leader of an epoch never changes. An adoption uses epoch 0, whatever its leader was.
-	at, found := slices.BinarySearchFunc(changes, leaderEpoch, func(c kraft.Change, e int32) int { return int(c.LeaderEpoch) - int(e) })
-	return found && leaderEpoch > 0 && changes[at].Leader < 0 && !changes[at].Uncertain
 }
 
 // mayBeDamagedHeader reports whether an epoch rests only on one or two headers, because no CRC covers that field.

@@ -259,6 +259,16 @@ func (k *PartitionMetadata) Last() *kraft.Change {
 	return lists.LastOrNil(k.Part.Changes)
 }
 
+// HadNoLeader reports whether the changes of a partition end before an epoch, or name no leader for it.
+func HadNoLeader(leaderEpoch int32, changes []kraft.Change) bool {
+	if leaderEpoch > lists.Last(changes).LeaderEpoch {
+		return true
+	}
+	// The leader of an epoch never changes. An adoption uses epoch 0, whatever its leader was.
+	at, found := slices.BinarySearchFunc(changes, leaderEpoch, func(c kraft.Change, e int32) int { return int(c.LeaderEpoch) - int(e) })
+	return found && leaderEpoch > 0 && changes[at].Leader < 0 && !changes[at].Uncertain
+}
+
 func (p *Partition) ReadableLive() []*Copy {
 	return lists.Filter(p.Live(), (*Copy).Readable)
 }
