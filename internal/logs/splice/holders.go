@@ -212,7 +212,7 @@ func (h *history) compareBatch(own *replica.Block, other *replica.Log) (Answer, 
 		switch {
 		case err != nil:
 			return Unknown, err
-		case b.SameRecords(own):
+		case b.SameRecords(own) && b.Epoch == own.Epoch: // a producer's retry has the same bytes in another history
 			return Same, nil
 		// Compaction and a change of the message format rewrite batches, so a different batch
 		// proves divergence only if neither can have happened.
