@@ -3,6 +3,7 @@ package scenario
 import (
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -98,12 +99,18 @@ func (b *builder) add(format string, args ...any) {
 
 func (b *builder) addRecords(args []string) {
 	records, options := b.records(args)
+	isResent := slices.Contains(options, "resent")
+	options = slices.DeleteFunc(options, func(option string) bool { return option == "resent" })
 	for _, r := range records {
-		ms, dated := b.written[r]
-		if !dated {
-			ms = b.epochBegan(r.epoch) + r.offset
+		original := r
+		if isResent {
+			original.epoch = 0
 		}
-		b.add("batch base=%d epoch=%d ts=%d value=%s %s", r.offset, r.epoch, ms, r.value(), strings.Join(options, " "))
+		ms, dated := b.written[original]
+		if !dated {
+			ms = b.epochBegan(original.epoch) + r.offset
+		}
+		b.add("batch base=%d epoch=%d ts=%d value=%s %s", r.offset, r.epoch, ms, original.value(), strings.Join(options, " "))
 		if n := len(b.epochs); n == 0 || !strings.HasPrefix(b.epochs[n-1], fmt.Sprint(r.epoch, ":")) {
 			b.epochs = append(b.epochs, fmt.Sprint(r.epoch, ":", r.offset))
 		}

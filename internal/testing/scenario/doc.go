@@ -26,7 +26,8 @@
 // These facts describe the disks. Any fact of [logtest.Parse] may follow "replica".
 //
 //	replica N [RECORDS …]                  The broker's directory of t-0, with a matching leader-epoch-checkpoint.
-//	records RECORDS … [OPTION …]           More records, with the options of logtest's "batch".
+//	records RECORDS … [OPTION …]           More records, with the options of logtest's "batch". With "resent", they
+//	                                       have the bytes of epoch 0's records at those offsets.
 //	metadata                               The broker has its own copy of the metadata log, which ends now.
 //
 // These facts are other evidence, and flags.
