@@ -3,6 +3,7 @@ package planverdict
 import (
 	"slices"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -47,9 +48,16 @@ func (s *SelfTruncating) Covers(p *repair.Plan) bool {
 		if a.Kind != repair.Truncate || id == nil || len(a.Loses) != 1 {
 			return true
 		}
+		if slices.ContainsFunc(a.Findings, isOfEpochFile) { // a follower needs that file to truncate
+			return true
+		}
 		to, ok := s.offsets[follower{a.Partition, *id}]
 		return !ok || to > a.Loses[0].From
 	})
+}
+
+func isOfEpochFile(code string) bool {
+	return slices.Contains(check.CodesWith(check.EpochFile), finding.Code(code))
 }
 
 // OfElection reports whether a finding that a plan does not repair results from an election rather than from

@@ -40,6 +40,8 @@ func TestWhatAPlanCosts(t *testing.T) {
 		// Anyway means that the followers would truncate the same records when they start.
 		Anyway bool
 	}
+	withEpochFile := drop(repair.Truncate, 1, 5, 10, 3)
+	withEpochFile.Findings = []string{"divergence", "epoch-file-malformed"}
 	for _, row := range []struct {
 		rule string
 		plan *repair.Plan
@@ -48,6 +50,7 @@ func TestWhatAPlanCosts(t *testing.T) {
 		{"An empty plan costs nothing", plan(), cost{}},
 		{"Truncating a follower at the divergence drops only what is lost already", plan(drop(repair.Truncate, 1, 5, 10, 3)),
 			cost{LostAlready: 5, Anyway: true}},
+		{"A follower does not do that by itself if its epoch checkpoint is damaged", plan(withEpochFile), cost{LostAlready: 5}},
 		{"A record that is dropped from two replicas counts once", plan(drop(repair.Truncate, 1, 5, 10), drop(repair.Truncate, 3, 5, 10)),
 			cost{LostAlready: 5, LastCopy: true, Anyway: true}},
 		{"Truncating below the divergence drops other records too", plan(drop(repair.Truncate, 1, 4, 10, 3)),
