@@ -17,7 +17,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from kafkalab import HERE, JVM_FLAGS, Client, Cluster, java_bin
+from kafkalab import Client, Cluster
 
 Line = dict[str, Any]
 
@@ -43,17 +43,10 @@ TOOLS = {
 }
 
 
-class MissedClient(Client):
-    def __init__(self, libs: str, classes: str, log: str) -> None:
-        sources = [os.path.join(HERE, name) for name in ("LabClient.java", "MissedClient.java")]
-        subprocess.run([java_bin() + "c", "-nowarn", "-cp", libs + "/*", "-d", classes, *sources], check=True, stderr=subprocess.DEVNULL)
-        self.launch([java_bin(), "-Xmx256m", *JVM_FLAGS, "-cp", os.pathsep.join([classes, libs + "/*"]), "MissedClient"], None, log)
-
-
 class Lab(Cluster):
     def client(self) -> Client:
         if self._client is None:
-            self._client = MissedClient(self.s["libs"], os.path.join(self.root, "classes"), os.path.join(self.root, "client.log"))
+            self._client = Client(self.s["libs"], f"{self.root}/classes", log=f"{self.root}/client.log", main="MissedClient")
         return self._client
 
     def send(self, topic: str, records: dict[str, str | None], transaction: str = "") -> None:
