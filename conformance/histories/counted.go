@@ -11,6 +11,7 @@ const (
 	many        = "many"
 	manySeeds   = "1-5000"
 	manyPairs   = "pairs/300"
+	manyRepeats = "repeats-1-500"
 	failingFile = "failing.txt"
 )
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,21 +10,12 @@ import (
 	"kafsck/internal/testing/historytest"
 )
 
-// exportedRecord is a line of the type "record".
-type exportedRecord struct {
-	Partition                     string
-	Offset, TimestampMs           int64
-	LeaderEpoch                   int32
-	Key, Value                    []byte
-	ProducerID                    int64
-	ProducerEpoch                 int16
-	Control                       bool
-	TransactionState, Mark, Cause string
-}
+// lostExport stands among the shapes for the laws of "export --lost".
+const lostExport historytest.Shape = "export"
 
 // export is a file of "kafsck export".
 type export struct {
-	records    []exportedRecord
+	records    []historytest.ExportedRecord
 	partitions []receipt.ExportedPartition
 	commits    []receipt.CommittedTransaction
 }
@@ -37,13 +27,13 @@ func readExport(file string) (x export, err error) {
 	}
 	out := historytest.Output{Stdout: string(text)}
 	var errs [3]error
-	x.records, errs[0] = historytest.Lines[exportedRecord](out, "record")
+	x.records, errs[0] = historytest.Lines[historytest.ExportedRecord](out, "record")
 	x.partitions, errs[1] = historytest.Lines[receipt.ExportedPartition](out, receipt.ExportedPartitionType)
 	x.commits, errs[2] = historytest.Lines[receipt.CommittedTransaction](out, receipt.CommittedTransactionType)
 	return x, errors.Join(errs[:]...)
 }
 
-func (x export) provesCommit(r exportedRecord) bool {
+func (x export) provesCommit(r historytest.ExportedRecord) bool {
 	return slices.ContainsFunc(x.commits, func(t receipt.CommittedTransaction) bool {
 		return t.Partition == r.Partition && t.Has(r.ProducerID, r.ProducerEpoch, r.Offset, r.LeaderEpoch)
 	})
@@ -64,8 +54,8 @@ func (o *operator) exported(truth *historytest.Truth) (map[string][]int, error) 
 			if p == nil || r.Control || isInternal(r.Partition) {
 				continue
 			}
-			i := p.Find(r.Offset, r.LeaderEpoch)
-			if i < 0 || !isContentOf(r, p, p.Original(i)) {
+			i := p.Identify(r)
+			if i < 0 {
 				o.result.Violate("step/export", "no producer has sent offset %d of epoch %d of %s, as %s has it", r.Offset, r.LeaderEpoch, p.Name, filepath.Base(file))
 				continue
 			}
@@ -73,13 +63,4 @@ func (o *operator) exported(truth *historytest.Truth) (map[string][]int, error) 
 		}
 	}
 	return found, errors.Join(errDesk, errFolders)
-}
-
-// isContentOf relies on the producers, whose values count the records of their partition.
-func isContentOf(r exportedRecord, p *historytest.Partition, original int) bool {
-	value := fmt.Sprint("v", original)
-	if p.Records[original].Tombstone {
-		value = ""
-	}
-	return string(r.Key) == p.Records[original].Key && string(r.Value) == value
 }

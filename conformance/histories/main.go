@@ -27,13 +27,14 @@ type options struct {
 const (
 	fixed        = "fixed"
 	fixedSeeds   = "1-100"
-	fixedScripts = "testdata/[akm]*/*.txt"
+	fixedRepeats = "repeats-1-20"
+	fixedScripts = "testdata/[akmp]*/*.txt"
 )
 
 var (
-	seedRange  = regexp.MustCompile(`^(asking-)?(\d+)(?:-(\d+))?$`)
+	seedRange  = regexp.MustCompile(`^(asking-|repeats-)?(\d+)(?:-(\d+))?$`)
 	familyPart = regexp.MustCompile(`^([a-z]+)(?:/(\d{1,6}))?$`)
-	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|loop)$`)
+	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|export|loop)$`)
 )
 
 func main() {
@@ -52,7 +53,7 @@ func main() {
 	hasBadFlag := o.jobs < 1 || !shapeNames.MatchString(o.shapes) || storesOthers
 	if flag.NArg() == 0 || hasBadFlag {
 		flag.PrintDefaults()
-		log.Fatal("usage: run.sh [FLAG...] fixed|many|FAMILY[/SAMPLE]|NAME|[asking-]SEED|[asking-]FIRST-LAST|SCRIPT...")
+		log.Fatal("usage: run.sh [FLAG...] fixed|many|FAMILY[/SAMPLE]|NAME|[asking-|repeats-]FIRST[-LAST]|SCRIPT...")
 	}
 	if err := run(flag.Args(), o); err != nil {
 		log.Fatal(err)
@@ -124,9 +125,9 @@ func trialsOf(arg string, numbers uint64) ([]*trial, error) {
 		if err != nil {
 			return nil, err
 		}
-		return allTrials(append(scripts, fixedSeeds), numbers)
+		return allTrials(append(scripts, fixedSeeds, fixedRepeats), numbers)
 	case arg == many:
-		return allTrials([]string{manySeeds, manyPairs}, numbers)
+		return allTrials([]string{manySeeds, manyPairs, manyRepeats}, numbers)
 	case part != nil && slices.Contains(familyNames(), part[1]):
 		sample, err := strconv.Atoi(cmp.Or(part[2], "0"))
 		return familyTrials(part[1], sample, numbers), err
@@ -151,8 +152,11 @@ func seedTrials(bounds []string) ([]*trial, error) {
 	var trials []*trial
 	for seed := first; seed <= last; seed++ {
 		t := &trial{name: fmt.Sprint(bounds[1], seed), script: draw(seed)}
-		if bounds[1] != "" {
+		switch bounds[1] {
+		case "asking-":
 			t.script = withAskingOperator(t.script)
+		case "repeats-":
+			t.script = withRepeats(t.script, seed)
 		}
 		if t.script != nil {
 			trials = append(trials, t)

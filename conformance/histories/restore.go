@@ -17,11 +17,12 @@ const clusterID = "aGlzdG9yaWVzLW9mLWxvZw"
 
 // resent is Producers.Resent.
 type resent struct {
-	Offset      int64  `json:"offset"`
-	Epoch       int32  `json:"epoch"`
-	TimestampMs int64  `json:"timestampMs"`
-	Key         []byte `json:"key"`
-	Value       []byte `json:"value"`
+	Offset      int64                `json:"offset"`
+	Epoch       int32                `json:"epoch"`
+	TimestampMs int64                `json:"timestampMs"`
+	Key         []byte               `json:"key"`
+	Value       []byte               `json:"value"`
+	Headers     []historytest.Header `json:"headers"`
 }
 
 // restore stands for "kafsck-restore --execute", which needs a socket. It follows the same rules, on a folder or an export.
@@ -97,14 +98,14 @@ func (o *operator) writeReceipt(file string, lines []receipt.Partition) error {
 // restoration is the lost records of one partition, and the live log that they are compared with.
 type restoration struct {
 	export  export
-	records []exportedRecord // oldest first
+	records []historytest.ExportedRecord // oldest first
 	truth   *historytest.Partition
 	live    historytest.Reading
 }
 
 func (o *operator) restorePartition(x export, lost receipt.ExportedPartition) (line receipt.Partition, err error) {
-	r := restoration{export: x, records: slices.DeleteFunc(slices.Clone(x.records), func(e exportedRecord) bool { return e.Partition != lost.Partition })}
-	slices.SortStableFunc(r.records, func(a, b exportedRecord) int {
+	r := restoration{export: x, records: slices.DeleteFunc(slices.Clone(x.records), func(e historytest.ExportedRecord) bool { return e.Partition != lost.Partition })}
+	slices.SortStableFunc(r.records, func(a, b historytest.ExportedRecord) int {
 		return cmp.Or(cmp.Compare(a.LeaderEpoch, b.LeaderEpoch), cmp.Compare(a.Offset, b.Offset))
 	})
 	topic := (&historytest.Partition{Name: lost.Partition}).Topic()
@@ -120,7 +121,7 @@ func (o *operator) restorePartition(x export, lost receipt.ExportedPartition) (l
 	var missing []resent
 	for i, e := range r.records {
 		if outcome, _ := r.outcome(i); outcome == receipt.Missing {
-			missing = append(missing, resent{e.Offset, e.LeaderEpoch, e.TimestampMs, e.Key, e.Value})
+			missing = append(missing, resent{e.Offset, e.LeaderEpoch, e.TimestampMs, e.Key, e.Value, e.Headers})
 		}
 	}
 	o.note("  sends %d of the %d exported records of %s", len(missing), len(r.records), lost.Partition)
@@ -183,7 +184,8 @@ func (r *restoration) outcome(i int) (receipt.Outcome, int64) {
 		isCommitted := stored.Transaction == 0 || r.endsInCommit(at)
 		return stored.Offset < r.live.Reached || !isCommitted
 	})
-	for _, at := range slices.Concat(r.live.Records, unstable) {
+	live := slices.Concat(r.live.Records, unstable)
+	for _, at := range live {
 		now := r.truth.Records[at]
 		switch {
 		case at == original:
@@ -193,7 +195,18 @@ func (r *restoration) outcome(i int) (receipt.Outcome, int64) {
 		}
 		isSuperseded = isSuperseded || (now.Key == string(e.Key) && r.truth.Original(at) > original)
 	}
-	replaces := func(later exportedRecord) bool {
+	lost := r.truth.Records[original]
+	for _, at := range live {
+		now := r.truth.Records[at]
+		isMarked := e.IsDuplicate() && now.Offset == e.MarkOffset && now.Repeats(lost)
+		if isMarked || r.truth.Records[r.truth.Original(at)].IsRetryOf(lost) {
+			return receipt.Present, now.Offset
+		}
+	}
+	isFirstAttempt := func(earlier historytest.ExportedRecord) bool {
+		return r.whyLeftOut(earlier) == "" && lost.IsRetryOf(r.truth.Records[r.truth.Find(earlier.Offset, earlier.LeaderEpoch)])
+	}
+	replaces := func(later historytest.ExportedRecord) bool {
 		return string(later.Key) == string(e.Key) && r.whyLeftOut(later) == ""
 	}
 	switch {
@@ -201,6 +214,8 @@ func (r *restoration) outcome(i int) (receipt.Outcome, int64) {
 		return receipt.Replaced, -1
 	case r.truth.Compacted && isSuperseded:
 		return receipt.Superseded, -1
+	case slices.ContainsFunc(r.records[:i], isFirstAttempt):
+		return receipt.Resent, -1
 	}
 	return receipt.Missing, -1
 }
@@ -214,7 +229,7 @@ func (r *restoration) endsInCommit(record int) bool {
 }
 
 // whyLeftOut returns "" for a record that may be sent.
-func (r *restoration) whyLeftOut(e exportedRecord) receipt.Outcome {
+func (r *restoration) whyLeftOut(e historytest.ExportedRecord) receipt.Outcome {
 	switch {
 	case isInternal(e.Partition):
 		return receipt.Internal

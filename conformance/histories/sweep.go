@@ -91,13 +91,17 @@ func chooseShapes(h *historytest.History, t *trial, wanted string) []historytest
 	if len(withoutBroker) > 0 {
 		others = append(others, withoutBroker[chance%len(withoutBroker)], regenerated)
 	}
+	last := []historytest.Shape{closedLoop}
+	if hasRepeats(t.script) {
+		last = []historytest.Shape{lostExport, closedLoop}
+	}
 	switch {
 	case wanted == "one" && isAsking(t.script): // Its loop judges the answers.
 		return []historytest.Shape{closedLoop}
 	case wanted == "one" && len(others) > 0:
-		return []historytest.Shape{historytest.Complete, others[chance%len(others)], closedLoop}
+		return append([]historytest.Shape{historytest.Complete, others[chance%len(others)]}, last...)
 	case wanted == "one", wanted == "all":
-		return slices.Concat([]historytest.Shape{historytest.Complete}, others, []historytest.Shape{closedLoop})
+		return slices.Concat([]historytest.Shape{historytest.Complete}, others, last)
 	}
 	return []historytest.Shape{historytest.Shape(wanted)}
 }

@@ -109,6 +109,8 @@ func (w *worker) checkShape(h *historytest.History, shape historytest.Shape) (hi
 	switch shape {
 	case regenerated:
 		return w.checkRegenerated(h)
+	case lostExport:
+		return h.CheckExport()
 	case closedLoop:
 		return w.checkLoop(h)
 	}

@@ -61,7 +61,7 @@ final class Coordinator {
     }
 
     /** Returns null if the coordinator does not answer. Without an id, the transaction gets a new producer. */
-    Transaction begin(String id, List<String> topics, boolean wantsCommit) throws IOException {
+    Transaction begin(String id, List<String> topics, boolean wantsCommit, boolean isRestarted) throws IOException {
         for (int i = 0; i < PATIENCE_TICKS && isBusy(id); i++) {
             cluster.tick();
         }
@@ -72,6 +72,10 @@ final class Coordinator {
         t.number = ++transactions;
         t.id = id == null ? "tx-" + t.number : id;
         Transaction previous = newest.put(t.id, t);
+        if (isRestarted && known.containsKey(t.id) && known.get(t.id).entry != null) {
+            // InitProducerId continues from the coordinator's state, which may lack the newest transactions.
+            previous = known.get(t.id).entry.transaction;
+        }
         // Each transaction has a session of its own. Two epochs on, it also follows an abort at the timeout.
         t.producerId = previous == null ? cluster.producers.newId() : previous.producerId;
         t.producerEpoch = (short) (previous == null ? 0 : previous.producerEpoch + 2);

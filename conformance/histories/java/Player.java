@@ -50,6 +50,14 @@ final class Player {
                 cluster.tick();
                 cluster.producers.produce(event);
             }
+            case "replay" -> {
+                cluster.tick();
+                cluster.producers.replay(event);
+            }
+            case "retry" -> {
+                cluster.tick();
+                cluster.producers.retry(event.topic());
+            }
             case "abort" -> cluster.coordinator.abortByHand(event.topic(), event.count());
             case "delete-records" -> deleteRecords(event);
             case "kill-controller" -> cluster.killController();

@@ -4,6 +4,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.server.common.RequestLocal;
 import org.apache.kafka.storage.internals.log.*;
@@ -138,9 +139,13 @@ final class Replica {
         goOffline();
     }
 
-    /** Appends a batch as the leader. Kafka refuses it with an ApiException. */
-    void append(MemoryRecords batch, AppendOrigin origin, int acks, List<Written> records) throws IOException {
+    /** Appends a batch as the leader, and returns the records that the producer's answer is about. Kafka refuses it with an ApiException. */
+    List<Written> append(MemoryRecords batch, AppendOrigin origin, int acks, List<Written> records) throws IOException {
+        long end = log.logEndOffset();
         LogAppendInfo info = partition.appendRecordsToLeader(batch, origin, acks, RequestLocal.noCaching(), VerificationGuard.SENTINEL, TRANSACTION_VERSION);
+        if (log.logEndOffset() == end) {
+            return awaitDuplicate(info, records);
+        }
         long offset = info.firstOffset();
         appended(offset);
         byte[] header = Segments.headerOfLastBatch(log.activeSegment());
@@ -148,6 +153,7 @@ final class Replica {
             record.offset = offset++;
             record.epoch = partition.getLeaderEpoch();
             record.batchHeader = header;
+            record.timestampMs = info.logAppendTime() == RecordBatch.NO_TIMESTAMP ? record.createdMs : info.logAppendTime();
             record.awaited = acks == -1;
             lineage.put(record.offset, record);
             truth.add(record);
@@ -155,6 +161,22 @@ final class Replica {
         if (acks == -1) {
             awaited.put(offset, records);
         }
+        return records;
+    }
+
+    /** Kafka has found the batch's sequence numbers in its producer state, and answers with the offsets of the earlier batch. */
+    private List<Written> awaitDuplicate(LogAppendInfo info, List<Written> records) {
+        truth.note("broker " + broker.id + " takes a batch for a duplicate of " + info.firstOffset() + ".." + (info.lastOffset() + 1));
+        List<Written> earlier = List.copyOf(lineage.subMap(info.firstOffset(), info.lastOffset() + 1).values());
+        if (earlier.isEmpty() || earlier.get(0).message != records.get(0).message) {
+            return records;
+        }
+        for (Written record : earlier) {
+            record.unanswered = false;
+            record.awaited = true;
+        }
+        awaited.put(info.lastOffset() + 1, earlier);
+        return earlier;
     }
 
     /** Notes what the high watermark has passed, and answers the producers as DelayedProduce does. */

@@ -52,7 +52,7 @@ func (l *Loop) JudgeStart(result *Result, after *Truth) {
 		now := after.Partition(before.Name)
 		for i, r := range before.Records {
 			wasServed := before.Serving && !r.Missing && r.isPromised()
-			isGone := now.Records[i].Missing && !now.Records[i].Removed
+			isGone := now.Records[i].Missing && !now.Records[i].Removed && !now.isServedAsEqual(i)
 			if wasServed && isGone {
 				result.Violate("start-costs", "%s: broker %d served %v before the steps, and after the start its leader lacks it", now.Name, before.Leader, r)
 			}

@@ -2,6 +2,7 @@ package historytest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -47,10 +48,12 @@ type view struct {
 	history  int            // how many records the history has
 	readable map[int]bool   // by the index of the original
 	latest   map[string]int // the original that the consumer gets last, by key
+	// repeated has the records that are not readable, but were sent again by their producer or application.
+	repeated map[int]bool
 }
 
 func newView(before, after *Partition, reading Reading) *view {
-	v := &view{after, reading, len(before.Records), map[int]bool{}, map[string]int{}}
+	v := &view{after, reading, len(before.Records), map[int]bool{}, map[string]int{}, nil}
 	for _, i := range reading.Records {
 		v.readable[after.Original(i)] = true
 		// Unless the topic is still compacted, a restored value does not replace the newer ones before it.
@@ -58,7 +61,25 @@ func newView(before, after *Partition, reading Reading) *view {
 			v.latest[key] = after.Original(i)
 		}
 	}
+	v.repeated = v.findRepeated()
 	return v
+}
+
+func (v *view) findRepeated() map[int]bool {
+	present := maps.Clone(v.readable)
+	for _, i := range v.Brokers[v.Broker-1].Stored {
+		present[v.Original(i)] = true // The law on blocked consumers judges those that are not readable.
+	}
+	var lacking, others []int
+	for i, r := range v.Partition.Records[:v.history] {
+		switch {
+		case present[i] || (r.OnLeader && r.Removed):
+			others = append(others, i)
+		case r.Visible:
+			lacking = append(lacking, i)
+		}
+	}
+	return v.match(lacking, others)
 }
 
 func (v *view) flaws() (found []flaw) {
@@ -69,7 +90,7 @@ func (v *view) flaws() (found []flaw) {
 		switch {
 		case v.isMissing(i):
 			found = append(found, flaw{missing, i})
-		case v.readable[i] && !r.Visible && r.Key != "":
+		case v.readable[i] && !r.Visible && r.isFromUser():
 			found = append(found, flaw{abortedReturns, i})
 		case v.readable[i] && r.Deleted:
 			found = append(found, flaw{deletedReturns, i})
@@ -87,7 +108,7 @@ func (v *view) flaws() (found []flaw) {
 // isMissing reports whether an acknowledged record is neither readable, aborted, deleted, replaced nor expired.
 func (v *view) isMissing(i int) bool {
 	r := v.Partition.Records[i]
-	if !r.isPromised() || r.Expired || v.readable[i] {
+	if !r.isPromised() || r.Expired || v.readable[i] || v.repeated[i] {
 		return false
 	}
 	if !v.Compacted && !r.Compacted {
@@ -109,7 +130,7 @@ func (v *view) isUndone(i int) bool {
 	r := records[i]
 	latest, hasKey := v.latest[r.Key]
 	hasEarlierValue := hasKey && latest < i && !records[latest].Tombstone
-	isDeletion := v.Compacted && deletes(r) && r.Acknowledged
+	isDeletion := v.Compacted && deletes(r) && r.Acknowledged && !v.repeated[i]
 	writesKey := func(later Record) bool { return later.Key == r.Key && later.Visible && later.Committed }
 	return isDeletion && hasEarlierValue && !slices.ContainsFunc(records[i+1:], writesKey)
 }

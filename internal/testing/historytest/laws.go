@@ -37,7 +37,9 @@ func (h *History) Check(shape Shape) (Result, error) {
 			return result, err
 		}
 		p.inventsNoLoss(&result, a)
-		if shape != Complete {
+		if shape == Complete {
+			p.countsNoEqual(&result, a)
+		} else {
 			p.gradesAlike(&result, a, complete)
 		}
 	}
@@ -86,7 +88,7 @@ func (p *Partition) countLost() (lost int) {
 // the records that no file shows, or any if the shape does not show what the leader has.
 func (h *History) deniesNoLoss(result *Result, shape Shape, p *Partition, a *answer) error {
 	for i, r := range p.Records {
-		if !p.isLost(r) || p.isReplaced(i) {
+		if !p.isLost(i) || p.isReplaced(i) {
 			continue
 		}
 		grade := a.grade(p, r)
@@ -134,6 +136,22 @@ func (p *Partition) inventsNoLoss(result *Result, a *answer) {
 			if why != "" {
 				result.Worsen(FalseLoss)
 				result.Violate("false-loss/"+why+"-"+l.Basis, "offset %d of %s is called committed and lost (%s): %v", offset, p.Name, l.Cause, a)
+			}
+		}
+	}
+}
+
+// countsNoEqual is the law that a record is not called lost if the files show that the leader has its equal.
+func (p *Partition) countsNoEqual(result *Result, a *answer) {
+	for i, r := range p.Records {
+		grade := a.gradeOfCopy(p, r)
+		if (grade != yes && grade != unknown) || r.OnLeader || !p.isStored(i) {
+			continue
+		}
+		for _, equal := range p.Equals(i) {
+			if p.isShownOnLeader(equal) && !p.isTakenByOther(equal, i) {
+				result.Worsen(FalseLoss)
+				result.Violate("false-loss/equal", "%v of %s is called lost, but the leader has it as %v: %v", r, p.Name, p.Records[equal], a)
 			}
 		}
 	}

@@ -53,7 +53,7 @@ func (l *Loop) JudgeSteps(result *Result, after *Truth, folders []string) error 
 			if !had && errHad == nil {
 				continue
 			}
-			isKept, errKept := isInFolders(folders, now.Name, r)
+			isKept, errKept := now.isKeptWithEquals(i, held, folders)
 			if err := errors.Join(errHad, errKept); err != nil {
 				return err
 			}
@@ -63,6 +63,19 @@ func (l *Loop) JudgeSteps(result *Result, after *Truth, folders []string) error 
 		}
 	}
 	return nil
+}
+
+// isKeptWithEquals reports whether a record or its equal is still in some place, or has rightly left the leader's log.
+func (p *Partition) isKeptWithEquals(record int, held map[int]bool, folders []string) (bool, error) {
+	for _, i := range append(p.Equals(record), record) {
+		if held[i] || p.isObsolete(i, held) {
+			return true, nil
+		}
+		if found, err := isInFolders(folders, p.Name, p.Records[i]); found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
 }
 
 // held returns the records that some broker or the remote tier has, also as the copy that a restore has sent.

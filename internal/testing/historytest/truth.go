@@ -33,14 +33,26 @@ type Partition struct {
 	Truncations []Truncation
 }
 
-// Record is the fate of one record. No two of a partition have the same offset and epoch.
+// Header is a header of a user's record.
+type Header struct {
+	Key   string `json:"key"`
+	Value []byte `json:"value"`
+}
+
+// Record is the fate of one record. No two of a partition have the same offset and epoch, whatever they contain.
 type Record struct {
 	Offset      int64
 	Epoch       int32
 	BatchHeader []byte // the first bytes of its batch, up to the CRC
-	Key         string // "" for a marker and for the state of a transaction
+	Key         string // "" if it has none, and for a marker and for the state of a transaction
+	Value       []byte
+	Headers     []Header
+	TimestampMs int64 // as the log has it
 	Tombstone   bool
-	CopyOf      int // the index of the record that a restore has sent again as this one, or -1
+	// Message numbers what the applications have handed to their producers, from 1 on. A producer's retry keeps the number,
+	// and an application's replay does not. No file has it.
+	Message int
+	CopyOf  int // the index of the record that a restore has sent again as this one, or -1
 
 	Transaction  int  // its number from 1 on, which is the same in all partitions; 0 outside a transaction
 	Marker       bool // it ends that transaction
@@ -122,14 +134,18 @@ func (r Record) String() string {
 	return fmt.Sprintf("offset %d of epoch %d", r.Offset, r.Epoch)
 }
 
+// isFromUser is false for a marker and for the state of a transaction.
+func (r Record) isFromUser() bool { return r.Key != "" || r.Value != nil || r.Tombstone }
+
 // isPromised reports whether the producer of a record was told that consumers get it.
 func (r Record) isPromised() bool { return r.Acknowledged && r.Visible && !r.Aborted }
 
 // isLost reports whether a consumer should be able to read an acknowledged record, and cannot.
-func (p *Partition) isLost(r Record) bool {
+func (p *Partition) isLost(record int) bool {
+	r := p.Records[record]
 	retained := !r.Removed && r.Offset >= p.LogStart
 	expected := r.Acknowledged && r.Visible && retained
-	return expected && r.Missing
+	return expected && r.Missing && !p.isServedAsEqual(record)
 }
 
 // isReplaced reports whether the leader of a compacted topic has a later value of a record's key, so that its cleaner may
