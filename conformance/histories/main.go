@@ -27,14 +27,14 @@ type options struct {
 const (
 	fixed        = "fixed"
 	fixedSeeds   = "1-100"
-	fixedRepeats = "repeats-1-20"
+	fixedRepeats = "repeats-1-12"
 	fixedScripts = "testdata/[akmp]*/*.txt"
 )
 
 var (
 	seedRange  = regexp.MustCompile(`^(asking-|repeats-)?(\d+)(?:-(\d+))?$`)
 	familyPart = regexp.MustCompile(`^([a-z]+)(?:/(\d{1,6}))?$`)
-	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|export|loop)$`)
+	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|export|epochs|loop)$`)
 )
 
 func main() {
@@ -151,12 +151,14 @@ func seedTrials(bounds []string) ([]*trial, error) {
 	}
 	var trials []*trial
 	for seed := first; seed <= last; seed++ {
-		t := &trial{name: fmt.Sprint(bounds[1], seed), script: draw(seed)}
+		t := &trial{name: fmt.Sprint(bounds[1], seed)}
 		switch bounds[1] {
 		case "asking-":
-			t.script = withAskingOperator(t.script)
+			t.script = withAskingOperator(draw(seed))
 		case "repeats-":
-			t.script = withRepeats(t.script, seed)
+			t.script = drawRepeats(seed)
+		default:
+			t.script = draw(seed)
 		}
 		if t.script != nil {
 			trials = append(trials, t)

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// repeatsLine is the line of a script whose records can be equal. Its exports are checked too.
+// repeatsLine is the line of a script whose records can be equal. Its exports and repaired epochs are checked too.
 const repeatsLine = "repeats"
 
 func hasRepeats(script []string) bool { return slices.Contains(script, repeatsLine) }
@@ -19,10 +19,12 @@ type repeater struct {
 	contents map[string]string
 }
 
-// withRepeats has a random stream of its own, so that the script keeps its events.
-func withRepeats(script []string, seed uint64) []string {
-	r := &repeater{author: author{Rand: rand.New(rand.NewPCG(seed, 1))}}
-	r.second = slices.ContainsFunc(script, func(event string) bool { return strings.Contains(event, " payments ") })
+// drawRepeats returns the script of a seed. Its random stream is not that of draw.
+func drawRepeats(seed uint64) []string {
+	random := rand.New(rand.NewPCG(seed, 1))
+	plain := drawForks(random)
+	script := plain.script
+	r := &repeater{author: author{Rand: random, second: plain.second}}
 	// Kafka refuses a record without a key in a compacted topic.
 	needsKeys := slices.ContainsFunc(script, func(event string) bool {
 		return strings.Contains(event, "=compact") && !strings.Contains(event, "__transaction_state")
@@ -33,6 +35,47 @@ func withRepeats(script []string, seed uint64) []string {
 	}
 	r.add(repeatsLine)
 	return r.script
+}
+
+// drawForks draws a history in which logs fork, because only then can one record be taken for another.
+func drawForks(random *rand.Rand) *author {
+	a := &author{Rand: random}
+	for a.create(); !strings.Contains(strings.Fields(a.script[1])[1], ","); a.create() {
+		a = &author{Rand: random} // A single replica cannot fork.
+	}
+	a.traffic(2, 8)
+	for episode := range pick(a, 1, 1, 2, 2, 3) {
+		if episode > 0 {
+			a.add("heal all")
+			a.add("start", a.some(pick(a, 1, a.brokers)))
+			a.traffic(0, 4)
+		}
+		a.faults++
+		pick(a, a.uncleanFork, a.uncleanFork, a.uncleanFork, a.failover, a.failover, a.partition, a.leaderAlone, a.powerFailure)()
+	}
+	if a.chance(15) {
+		a.lastFault()
+	}
+	a.add("faults", a.faults)
+	a.chooseOperator()
+	return a
+}
+
+// uncleanFork elects a follower while the old leader is down with committed records of its own.
+func (a *author) uncleanFork() {
+	a.add("set min.insync.replicas=1")
+	a.add(a.maybe(30, "lag followers"))
+	a.produce()
+	a.takeDown("followers")
+	a.add("heal all")
+	a.add("wait 12")
+	a.traffic(2, 8)
+	a.add(a.maybe(70, "wait 6"))
+	a.takeDown("leader")
+	a.add("start followers")
+	a.add("wait 12")
+	a.add("elect unclean")
+	a.traffic(1, 8)
 }
 
 func (r *repeater) drawContent(needsKeys bool) string {

@@ -93,7 +93,7 @@ func chooseShapes(h *historytest.History, t *trial, wanted string) []historytest
 	}
 	last := []historytest.Shape{closedLoop}
 	if hasRepeats(t.script) {
-		last = []historytest.Shape{lostExport, closedLoop}
+		last = []historytest.Shape{lostExport, repairedEpochs, closedLoop}
 	}
 	switch {
 	case wanted == "one" && isAsking(t.script): // Its loop judges the answers.

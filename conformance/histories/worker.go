@@ -111,6 +111,8 @@ func (w *worker) checkShape(h *historytest.History, shape historytest.Shape) (hi
 		return w.checkRegenerated(h)
 	case lostExport:
 		return h.CheckExport()
+	case repairedEpochs:
+		return checkRepairedEpochs(h)
 	case closedLoop:
 		return w.checkLoop(h)
 	}

@@ -67,7 +67,8 @@ func (p *Partition) isShownOnLeader(record int) bool {
 // isTakenByOther reports whether a record of the leader can also stand for another one in the log of a lost record.
 func (p *Partition) isTakenByOther(leaders, lost int) bool {
 	for other, r := range p.Records {
-		if other != lost && p.Records[leaders].isEqualTo(r) && p.areInOneLog(other, lost) {
+		isThird := other != lost && other != leaders
+		if isThird && p.Records[leaders].isEqualTo(r) && p.areInOneLog(other, lost) {
 			return true
 		}
 	}

@@ -68,14 +68,16 @@ func newView(before, after *Partition, reading Reading) *view {
 func (v *view) findRepeated() map[int]bool {
 	present := maps.Clone(v.readable)
 	for _, i := range v.Brokers[v.Broker-1].Stored {
-		present[v.Original(i)] = true // The law on blocked consumers judges those that are not readable.
+		if v.Partition.Records[i].Offset >= v.Reached {
+			present[v.Original(i)] = true // The law on blocked consumers judges these.
+		}
 	}
 	var lacking, others []int
 	for i, r := range v.Partition.Records[:v.history] {
 		switch {
 		case present[i] || (r.OnLeader && r.Removed):
 			others = append(others, i)
-		case r.Visible:
+		case r.isPromised():
 			lacking = append(lacking, i)
 		}
 	}

@@ -149,7 +149,8 @@ func (p *Partition) countsNoEqual(result *Result, a *answer) {
 			continue
 		}
 		for _, equal := range p.Equals(i) {
-			if p.isShownOnLeader(equal) && !p.isTakenByOther(equal, i) {
+			isFree := !p.areInOneLog(equal, i) && !p.isTakenByOther(equal, i)
+			if isFree && p.isShownOnLeader(equal) {
 				result.Worsen(FalseLoss)
 				result.Violate("false-loss/equal", "%v of %s is called lost, but the leader has it as %v: %v", r, p.Name, p.Records[equal], a)
 			}
