@@ -12,7 +12,7 @@ import (
 func ping(offset int64, epoch int32, message int) Record {
 	return Record{
 		Offset: offset, Epoch: epoch, Message: message, Value: []byte("ping"), TimestampMs: 7,
-		Committed: true, Acknowledged: true, Visible: true, DroppedAt: -1,
+		Committed: true, Acknowledged: true, Visible: true, DroppedAt: -1, CopyOf: -1,
 	}
 }
 

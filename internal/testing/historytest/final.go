@@ -143,12 +143,16 @@ func (l *Loop) dropsNoRecord(result *Result, before *Partition, views []*view) e
 // isExported reports whether an export has a record, its equal, or the later one for which a cleaner has removed it.
 func (l *Loop) isExported(p *Partition, record int) bool {
 	r := p.Records[record]
-	equals := p.Equals(record)
-	return slices.ContainsFunc(l.Exported[p.Name], func(i int) bool {
+	return l.isExportedAsEqual(p, record) || slices.ContainsFunc(l.Exported[p.Name], func(i int) bool {
 		isLater := record < i && i < len(p.Records)
 		replaces := isLater && p.Records[i].Key == r.Key && p.Records[i].Visible
-		return i == record || (r.Compacted && replaces) || slices.Contains(equals, i)
+		return r.Compacted && replaces
 	})
+}
+
+// isExportedAsEqual reports whether an export has a record or its equal.
+func (l *Loop) isExportedAsEqual(p *Partition, record int) bool {
+	return slices.ContainsFunc(append(p.Equals(record), record), func(i int) bool { return slices.Contains(l.Exported[p.Name], i) })
 }
 
 // isOwed reports whether some disk had a record when the history ended, and the commit of its transaction if that was made by then.
@@ -213,9 +217,7 @@ func (l *Loop) isNoWorse(result *Result, before *Partition, views, twins []*view
 		for _, f := range v.flaws() {
 			// A transaction that was still open can rightly have ended in another way.
 			isComparable := f.kind != missing || twin.Partition.Records[f.record].Visible
-			isKept := l.Partial && f.kind == missing && slices.ContainsFunc(append(before.Equals(f.record), f.record), func(i int) bool {
-				return slices.Contains(l.Exported[v.Name], i)
-			})
+			isKept := l.Partial && f.kind == missing && l.isExportedAsEqual(before, f.record)
 			isExcused := isKept || l.isStated(v, f)
 			if !isComparable || isExcused || slices.Contains(theirs, f) {
 				continue

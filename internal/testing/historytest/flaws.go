@@ -67,9 +67,11 @@ func newView(before, after *Partition, reading Reading) *view {
 
 func (v *view) findRepeated() map[int]bool {
 	present := maps.Clone(v.readable)
-	for _, i := range v.Brokers[v.Broker-1].Stored {
-		if v.Partition.Records[i].Offset >= v.Reached {
-			present[v.Original(i)] = true // The law on blocked consumers judges these.
+	for _, b := range v.Brokers {
+		for _, i := range b.Stored {
+			if b.ID == v.Broker && v.Partition.Records[i].Offset >= v.Reached {
+				present[v.Original(i)] = true // The law on blocked consumers judges these.
+			}
 		}
 	}
 	var lacking, others []int
