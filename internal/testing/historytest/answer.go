@@ -59,6 +59,7 @@ const incomplete = 2
 type loss struct {
 	Partition               string
 	From, To                *int64
+	Records                 int
 	Epochs                  []int32
 	Basis, Committed, Cause string
 	AtRisk, EpochsCertain   bool

@@ -53,6 +53,13 @@ func (p *Partition) areInOneLog(a, b int) bool {
 	return slices.ContainsFunc(p.Brokers, func(on Broker) bool { return slices.Contains(on.Stored, a) && slices.Contains(on.Stored, b) })
 }
 
+// hasEqualOnLeader reports whether the files leave no doubt that a record of the leader stands for a lost one.
+func (p *Partition) hasEqualOnLeader(lost int) bool {
+	return !p.Records[lost].OnLeader && p.isStored(lost) && slices.ContainsFunc(p.Equals(lost), func(equal int) bool {
+		return p.isShownOnLeader(equal) && !p.areInOneLog(equal, lost) && !p.isTakenByOther(equal, lost)
+	})
+}
+
 // isShownOnLeader reports whether the log of a serving leader has a record, and the commit of its transaction.
 func (p *Partition) isShownOnLeader(record int) bool {
 	r := p.Records[record]

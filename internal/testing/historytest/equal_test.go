@@ -33,7 +33,7 @@ func verdictOnOffsets(lost int) Output {
 	if lost == 0 {
 		return Output{Stdout: `{"type":"verdict","class":"ok"}`}
 	}
-	line := fmt.Sprintf(`{"type":"loss","partition":"orders-0","from":0,"to":%d,"epochs":[0],"basis":"copy","committed":"yes"}`, lost)
+	line := fmt.Sprintf(`{"type":"loss","partition":"orders-0","from":0,"to":%d,"records":%[1]d,"epochs":[0],"basis":"copy","committed":"yes"}`, lost)
 	return Output{Code: 1, Stdout: `{"type":"verdict","class":"lost"}` + "\n" + line}
 }
 

@@ -141,19 +141,27 @@ func (p *Partition) inventsNoLoss(result *Result, a *answer) {
 	}
 }
 
-// countsNoEqual is the law that a record is not called lost if the files show that the leader has its equal.
+// countsNoEqual is the law that a record is not counted as lost if the files show that the leader has its equal. The range
+// of a loss may still span it.
 func (p *Partition) countsNoEqual(result *Result, a *answer) {
-	for i, r := range p.Records {
-		grade := a.gradeOfCopy(p, r)
-		if (grade != yes && grade != unknown) || r.OnLeader || !p.isStored(i) {
+	for _, l := range a.lossesOf(p) {
+		if l.Basis != "copy" || l.Committed == no || l.AtRisk {
 			continue
 		}
-		for _, equal := range p.Equals(i) {
-			isFree := !p.areInOneLog(equal, i) && !p.isTakenByOther(equal, i)
-			if isFree && p.isShownOnLeader(equal) {
-				result.Worsen(FalseLoss)
-				result.Violate("false-loss/equal", "%v of %s is called lost, but the leader has it as %v: %v", r, p.Name, p.Records[equal], a)
+		var covered, withEqual int
+		for i, r := range p.Records {
+			if !l.covers(r) {
+				continue
 			}
+			covered++
+			if p.hasEqualOnLeader(i) {
+				withEqual++
+			}
+		}
+		if withEqual > 0 && l.Records > covered-withEqual {
+			result.Worsen(FalseLoss)
+			result.Violate("false-loss/equal", "%d records at [%d, %d) of %s are called lost, but the leader has the equals of %d of those %d: %v",
+				l.Records, *l.From, *l.To, p.Name, withEqual, covered, a)
 		}
 	}
 }
