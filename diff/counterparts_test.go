@@ -110,18 +110,18 @@ func TestAReplayInsideALongForkIsFound(t *testing.T) {
 func TestWhatTheCleanerCannotExplain(t *testing.T) {
 	const (
 		tombstone = "batch epoch=1 key=first value=null ; epochs 0:0 1:1"
-		forked    = "batch base=5 epoch=3 ; epochs 0:0 3:5"
+		forked    = "segment 5 ; batch base=5 epoch=3 ; epochs 0:0 3:5"
 	)
 	for name, c := range map[string]struct{ holder, log, want string }{
 		"a tombstone in a hidden fork":       {tombstone, forked, "1..2"},
 		"a new value in a hidden fork":       {"batch epoch=1 key=first ; epochs 0:0 1:1", forked, "1..2"},
 		"two values of a new key":            {"batch epoch=1 records=2 key=a ; epochs 0:0 1:1", forked, "1..3?"},
-		"a tombstone beside the older value": {tombstone, "batch base=5 epoch=1 ; epochs 0:0 1:1", "1..2"},
-		"the key was written again":          {tombstone, "batch base=5 epoch=3 key=first ; epochs 0:0 3:5", ""},
+		"a tombstone beside the older value": {tombstone, "segment 5 ; batch base=5 epoch=1 ; epochs 0:0 1:1", "1..2"},
+		"the key was written again":          {tombstone, "segment 5 ; batch base=5 epoch=3 key=first ; epochs 0:0 3:5", ""},
 		"an expired tombstone, and an epoch that is listed late": {
-			"batch epoch=1 key=a value=null ; batch base=5 ; epochs 0:0 1:1", "batch base=5 epoch=1 ; epochs 0:0 1:5", ""},
+			"batch epoch=1 key=a value=null ; segment 5 ; batch base=5 ; epochs 0:0 1:1", "batch base=5 epoch=1 ; epochs 0:0 1:5", ""},
 		"a tombstone that was not committed": {
-			"batch key=first value=null txn pid=7 pepoch=0 seq=0 ; epochs 0:0", "batch base=5 ; epochs 0:0", ""},
+			"batch key=first value=null txn pid=7 pepoch=0 seq=0 ; epochs 0:0", "segment 5 ; batch base=5 ; epochs 0:0", ""},
 	} {
 		if got := lacking(t, c.log, c.holder, true); got != c.want {
 			t.Errorf("%s: the log lacks %q, want %q", name, got, c.want)
