@@ -14,8 +14,8 @@ import (
 	"kafsck/logdir"
 )
 
-// KeepRequests returns requests for the records of a partition that a start could destroy or hide, in ranges of at most
-// limit bytes.
+// KeepRequests returns requests for the records of a partition that a start could destroy or hide, and for the hashes
+// with which an export finds the lost ones among them. Each range has at most limit bytes.
 func KeepRequests(ctx context.Context, p *incident.Partition, limit int64) (list []Request) {
 	for _, x := range keep.ToCollect(ctx, p, limit) {
 		wanted := bundle.Range{Partition: p.Name, From: x.From, To: x.To, Detail: bundle.Records}
@@ -23,6 +23,9 @@ func KeepRequests(ctx context.Context, p *incident.Partition, limit int64) (list
 			list = append(list, requestOf(x.Copy, m.Range, false))
 		}
 		list = append(list, requestOf(x.Copy, wanted, true))
+	}
+	for _, x := range keep.ToHash(p, limit) {
+		list = append(list, requestOf(x.Copy, bundle.Range{Partition: p.Name, From: x.From, To: x.To, Detail: bundle.Hashes}, false))
 	}
 	return list
 }

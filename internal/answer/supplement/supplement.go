@@ -127,7 +127,7 @@ func (r *requests) addUnproved() {
 func (r *requests) addLost() {
 	sources := keep.Sources(r.p)
 	for l := range incident.Pieces(r.p.Losses) {
-		holders := slices.DeleteFunc(slices.Clone(sources), func(c *incident.Copy) bool { return !slices.Contains(l.Copies, c.Ref()) })
+		holders := keep.HoldersOf(l, sources)
 		needed := !slices.ContainsFunc(holders, func(c *incident.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
 		// Each replica was cleaned on its own, so its hashes may show that it alone has some of the records.
 		fromAll := r.p.Compacted() && (l.Estimated || r.p.ByEpochs)
