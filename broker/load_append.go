@@ -233,7 +233,7 @@ func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.A
 		}
 		if !some {
 			first, some = r, true
-			first.Key = append([]byte(nil), r.Key...)
+			first.Key = slices.Clone(r.Key)
 			first.Value = slices.Clone(r.Value)
 		}
 		if attributes.Codec() == batch.None && records > 1 {

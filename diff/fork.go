@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"kafsck/batch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/threshold"
 	"kafsck/replica"
 )
@@ -16,7 +18,7 @@ var marginBytes = int64(threshold.Of(1<<20, 256))
 //
 // A header has the newest timestamp of its batch, and not the oldest. The batch before it gives that bound, unless old
 // records were mixed with new ones. That happens where a retry or a replay begins or ends, so only the inner part of a
-// range is proved by its headers.
+// range is proved by its headers, unless they have the timestamp of every record.
 type apartRange struct {
 	replica.Span
 	inner replica.Span
@@ -35,9 +37,18 @@ func (s *timedSide) step() {
 	s.Advance()
 }
 
-// isBefore reports whether the current batch was written before that of the other log.
-func (s *timedSide) isBefore(o *timedSide) bool {
-	return max(s.previousMs, s.Block.MaxTimestamp) < min(o.previousMs, o.Block.MaxTimestamp)
+// isExact reports whether all records of the current batch have the timestamp of its header.
+func (s *timedSide) isExact() bool {
+	return s.Block.Records == 1 || s.Block.Attributes.TimestampType() == batch.LogAppendTime
+}
+
+// isAfter reports whether the current batch was written after that of the other log.
+func (s *timedSide) isAfter(o *timedSide) bool {
+	oldestMs := s.Block.MaxTimestamp
+	if !s.isExact() {
+		oldestMs = min(oldestMs, s.previousMs)
+	}
+	return oldestMs > o.Block.MaxTimestamp
 }
 
 // isDense reports whether a block is an intact batch with an epoch, and with a record at every offset.
@@ -52,30 +63,35 @@ func apartRanges(log, holder Content, in replica.Span) (found []apartRange, err 
 	defer x.Stop()
 	y := &timedSide{Cursor: replica.NewCursor(Outline(log, in.From, in.To)), previousMs: math.MinInt64}
 	defer y.Stop()
-	var open *apartRange
 	var margins []int64
 	for x.OK && y.OK {
 		a, b := &x.Block, &y.Block
 		shared := replica.Span{From: max(a.Base, b.Base, in.From), To: min(a.Next(), b.Next(), in.To)}
 		isForked := isDense(a) && isDense(b) && a.Epoch != b.Epoch
-		hasPrevious := min(x.previousMs, y.previousMs) >= 0
-		isApart := isForked && hasPrevious && (x.isBefore(y) || y.isBefore(x))
+		open := lists.LastOrNil(found)
 		if open != nil && shared.From < open.To { // overlapping segments repeat offsets
 			return nil, nil
 		}
-		if isApart && shared.From < shared.To {
+		later, earlier := x, y
+		if !x.isAfter(y) {
+			later, earlier = y, x
+		}
+		if isForked && later.isAfter(earlier) && shared.From < shared.To {
 			if open == nil || open.To != shared.From {
-				found = append(found, apartRange{Span: shared})
-				open, margins = &found[len(found)-1], margins[:0]
+				found = append(found, apartRange{Span: replica.Span{From: shared.From, To: shared.From}, inner: replica.Span{From: shared.From, To: shared.From}})
+				open, margins = lists.LastOrNil(found), margins[:0]
 				x.bytes, y.bytes = 0, 0
+			}
+			if later.isExact() && open.inner == open.Span {
+				open.inner.To = shared.To
 			}
 			open.To = shared.To
 			if min(x.bytes, y.bytes) >= marginBytes {
 				margins = append(margins, shared.From)
 				x.bytes, y.bytes = 0, 0
 			}
-			if len(margins) > 2 {
-				open.inner = replica.Span{From: margins[0], To: margins[len(margins)-2]}
+			if n := len(margins); n > 2 && margins[n-2] > open.inner.To {
+				open.inner = replica.Span{From: margins[0], To: margins[n-2]}
 			}
 		}
 		endA, endB := a.Last, b.Last

@@ -9,7 +9,6 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/counterpart"
 )
 
 // loneRecords are records of a compacted log that another log lacks, and that only the other's own records of their keys
@@ -55,17 +54,35 @@ func (w *recordWalk) addLone(side int, e *entry, inFork bool) bool {
 	if !isSuspect || len(holder.lone) >= budget.Scale(maxRevivedKeys) {
 		return false
 	}
-	outcome := holder.outcomes.of(e.Block)
-	if outcome == counterpart.Aborted || outcome == counterpart.Open && !mayBeForked {
+	if !holder.outcomes.of(e.Block).IsVisible() {
 		return false
 	}
 	holder.lone = append(holder.lone, loneRecord{candidate{e.offset, e.Epoch, uint8(side), inFork}, e.key, mayBeForked})
 	return true
 }
 
+// judgeLone adds the lone records of one side that the other lacks. Where later records prove the fork, they are part of it.
+func (w *recordWalk) judgeLone(side int) error {
+	out := w.out
+	lacking, proved, err := w.sides[side].lone.lacking(w.sides[1-side].Content)
+	out.proved[side] = proved
+	forkEpoch := int32(-1) // the fork begins somewhere in it
+	if len(out.replaced[side]) > 0 {
+		forkEpoch = w.sides[side].lineage.At(out.replaced[side][0].From)
+	}
+	for _, r := range lacking {
+		if forkEpoch >= 0 && (r.mayBeForked || r.epoch == forkEpoch) {
+			out.replaced[side] = appendGone(out.replaced[side], Gone{From: r.offset, To: r.offset + 1, Reason: Other})
+		} else {
+			out.latest = append(out.latest, r.candidate)
+		}
+	}
+	return err
+}
+
 // lacking returns the records whose absence the log's cleaner does not explain. proved has the offsets of those beside
 // which the log still has an older value. The cleaner would have removed that value first.
-func (l loneRecords) lacking(log Content) (found []candidate, proved []int64, err error) {
+func (l loneRecords) lacking(log Content) (found loneRecords, proved []int64, err error) {
 	if len(l) == 0 {
 		return nil, nil, nil
 	}
@@ -94,7 +111,7 @@ func (l loneRecords) lacking(log Content) (found []candidate, proved []int64, er
 		if n.offset > r.offset || !n.isValue && !r.mayBeForked {
 			continue
 		}
-		found = append(found, r.candidate)
+		found = append(found, r)
 		if n.isValue {
 			proved = append(proved, r.offset)
 		}

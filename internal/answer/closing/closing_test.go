@@ -207,6 +207,18 @@ func TestCompactedTopics(t *testing.T) {
 	})
 }
 
+func TestEqualValuesUnderTheBrokersTimestamps(t *testing.T) {
+	const (
+		ping = "batch key=null value=ping pepoch=0 "
+		lost = plain + oldLeader + ping + "pid=7 seq=0 appendtime=1\nhw 6"
+	)
+	checkRows(t, []row{
+		{"The next heartbeat is a new record", lost, healed + ping + "pid=7 seq=1 appendtime=2", "", "1 missing, gap 5..6 yes"},
+		{"A retry is not", lost, healed + ping + "pid=7 seq=0 appendtime=2", "", "1 restored, passes"},
+		{"Nor is what a restore has sent", lost, healed + ping + "pid=4503599627370496 seq=0 appendtime=2", "", "1 restored, passes"},
+	})
+}
+
 func TestTransactions(t *testing.T) {
 	const (
 		write  = "batch key=a value=1 pid=7 pepoch=0 seq=0 txn\n"

@@ -108,13 +108,17 @@ type wanted struct {
 	// newest describes the records that the new log has for each of their keys, if the topic is compacted.
 	newest map[uint64]newestValue
 	left   int
+	// lostBodies counts the untimed records by their bodies. balance has, by producer, its copies of them minus its other
+	// records. It stays negative for the producers of the lost records.
+	lostBodies map[uint64]int
+	balance    map[int64]int64
 }
 
 // newestValue has the highest offset of a key, and its highest timestamp since the logs parted.
 type newestValue struct{ offset, writtenMs int64 }
 
 func (a *account) indexPending() *wanted {
-	w := &wanted{newest: map[uint64]newestValue{}, left: len(a.pending)}
+	w := &wanted{newest: map[uint64]newestValue{}, left: len(a.pending), lostBodies: map[uint64]int{}, balance: map[int64]int64{}}
 	for i := range slices.Backward(a.pending) {
 		r := &a.pending[i]
 		w.byContent.push(maphash.Comparable(seed, r.Content()), r)
@@ -123,6 +127,8 @@ func (a *account) indexPending() *wanted {
 		}
 		if r.IsAppendTime {
 			w.untimed.push(r.Body, r)
+			w.lostBodies[r.Body]++
+			w.balance[r.ProducerID] = math.MinInt64 / 2
 		}
 		if r.leftOut == receipt.Reproduced {
 			w.predicted.push(r.Body, r)
@@ -214,15 +220,19 @@ func (a *account) match(w *wanted, found *record) {
 	if r == nil {
 		r = w.predicted.pop(found.Body)
 	}
-	if r == nil && producerids.IsRestore(found.ProducerID) {
+	if r == nil && w.mayBeReplay(found) {
 		r = w.untimed.pop(found.Body)
 	}
 	if r != nil {
 		r.settled = true
 		w.left--
+		w.addToBalance(found, 1)
 		a.matched.add(found.offset)
 		a.count(cmp.Or(leftOutFates[r.leftOut], Restored), 1)
 		return
+	}
+	if w.lostBodies[found.Body] == 0 {
+		w.addToBalance(found, -1)
 	}
 	if newest, ok := w.newest[found.key]; ok {
 		newest.offset = max(newest.offset, found.offset)
@@ -230,6 +240,20 @@ func (a *account) match(w *wanted, found *record) {
 			newest.writtenMs = max(newest.writtenMs, found.Timestamp)
 		}
 		w.newest[found.key] = newest
+	}
+}
+
+// mayBeReplay reports whether a record with a broker's timestamp can be a lost one that was sent again. Topics repeat
+// their values, so that takes a restore, or a value that was lost only once and a new producer that has mostly
+// written such values.
+func (w *wanted) mayBeReplay(found *record) bool {
+	isReplaying := found.ProducerID >= 0 && w.balance[found.ProducerID] >= 0
+	return producerids.IsRestore(found.ProducerID) || isReplaying && w.lostBodies[found.Body] == 1
+}
+
+func (w *wanted) addToBalance(found *record, n int64) {
+	if len(w.lostBodies) > 0 {
+		w.balance[found.ProducerID] += n
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 var mayReadStoredEpochs = map[string][]string{
 	"they judge the file, or correct batch headers by it": {
 		"replica/credible.go", "replica/read.go", "replica/pass.go", "replica/quick.go", "replica/shortruns.go",
-		"incident/internal/compare/checkpoint.go", "incident/internal/compare/epochs.go", "internal/logs/placement/log.go",
+		"incident/internal/compare/checkpoint.go", "incident/internal/compare/epochs.go", "incident/internal/compare/retries.go",
+		"internal/logs/placement/log.go",
 	},
 	"they judge its first entry for Partition.ExtentOf": {
 		"incident/internal/model/extent.go", "incident/internal/model/lateststart.go", "incident/internal/model/remoteepochs.go",

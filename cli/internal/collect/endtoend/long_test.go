@@ -17,6 +17,7 @@ type longLog struct {
 	from, to  int64 // batches
 	segment   int64 // batches in one; 0: 1000
 	forkAt    int64 // from this batch on it has epoch 1 and other records; 0: never
+	laterMs   int64 // the time between the two sides of the fork
 	flipped   int64 // a batch with a flipped bit
 	rewritten int64 // a batch with other records and a right CRC
 }
@@ -49,7 +50,7 @@ func (l longLog) write(t testing.TB, stage string, id int) {
 		if l.forkAt > 0 && n >= l.forkAt {
 			b.Epoch, b.Producer = 1, &logtest.Producer{ID: 2, Sequence: int32(2 * (n - l.forkAt))}
 		}
-		r := logtest.Record{Timestamp: batchTime(n).UnixMilli() + int64(b.Epoch), Value: fmt.Appendf(nil, "value %d %d %t", n, b.Epoch, n > 0 && n == l.rewritten)}
+		r := logtest.Record{Timestamp: batchTime(n).UnixMilli() + int64(b.Epoch)*max(l.laterMs, 1), Value: fmt.Appendf(nil, "value %d %d %t", n, b.Epoch, n > 0 && n == l.rewritten)}
 		b.Records = []logtest.Record{r, r}
 		if data = append(data, b.Encode()...); n > 0 && n == l.flipped {
 			data[len(data)-3] ^= 1
@@ -80,7 +81,8 @@ func TestLongLogs(t *testing.T) {
 		{"behind", whole, longLog{to: 4951}, 1},
 		{"far-behind", whole, longLog{to: 1777}, 2},
 		{"retention", whole, longLog{from: 1777, to: 5000}, 2},
-		{"short-fork", longLog{to: 5000, forkAt: 1777}, longLog{to: 1817}, 1},
+		{"short-fork", longLog{to: 5000, forkAt: 1777, laterMs: 60_000}, longLog{to: 1817}, 1},
+		{"short-fork-at-the-same-time", longLog{to: 5000, forkAt: 1777}, longLog{to: 1817}, 2}, // its headers rule out no equal records
 		{"long-fork", longLog{to: 5000, forkAt: 1777}, longLog{to: 3500}, 2},
 		{"flip-on-leader", longLog{to: 5000, flipped: 1777}, whole, 2},
 		{"flip-on-follower", whole, longLog{to: 5000, flipped: 1777}, 2},
