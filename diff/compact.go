@@ -29,7 +29,7 @@ func missingCompacted(log, holder Content, from, end int64) ([]Gone, error) {
 		for _, c := range d.latest {
 			if c.side == side {
 				_, isProved := slices.BinarySearch(d.proved[side], c.offset)
-				found = appendGone(found, Gone{From: c.offset, To: c.offset + 1, Reason: Latest, Unsure: endHolder < endLog && !isProved})
+				found = appendGone(found, Gone{From: c.offset, To: c.offset + 1, Reason: Latest, Unsure: endHolder < endLog && !isProved, HasOlderValue: isProved})
 			}
 		}
 	}

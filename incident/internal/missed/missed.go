@@ -132,7 +132,8 @@ func (x *pair) mayLackMarker() bool {
 func (x *pair) findValues(start int64) error {
 	gone, err := diff.MissingWith(x.witness.Content(), x.holder.Content(), start, x.p.DiffOptions())
 	for _, g := range gone {
-		if g.Reason == diff.Latest && g.From < x.end && !showsLoss(x.witness, g.From, g.To) {
+		mayBeCleaned := g.Reason == diff.Latest && !g.HasOlderValue
+		if mayBeCleaned && g.From < x.end && !showsLoss(x.witness, g.From, g.To) {
 			x.values = spans.Append(x.values, replica.Span{From: g.From, To: min(g.To, x.end)})
 		}
 	}
@@ -237,12 +238,13 @@ func (x *pair) addUndeleted() error {
 	}
 	found, err := diff.Undeleted(x.holder.Content(), x.witness.Content(), replica.Span{From: x.from, To: x.end})
 	reported := x.reported()
-	var values []replica.Span
+	var values, tombstones []replica.Span
 	tombstone := gap{absence: away}
 	for _, u := range found {
 		if !spans.OverlapsSorted(reported, u.Value, u.Value+1) && !showsLoss(x.holder, u.Tombstone, u.Tombstone+1) {
 			values = spans.Append(values, replica.Span{From: u.Value, To: u.Value + 1})
 			tombstone.Span = replica.Span{From: u.Tombstone, To: u.Tombstone + 1}
+			tombstones = append(tombstones, tombstone.Span)
 		}
 	}
 	if len(values) > 0 {
@@ -250,6 +252,7 @@ func (x *pair) addUndeleted() error {
 		m.WitnessHasTombstone = m.WitnessHasTombstone || m.Records == 0
 		m.Ranges = spans.Merge(append(m.Ranges, values...))
 		m.Values = spans.Merge(append(m.Values, values...))
+		m.Tombstones = spans.Merge(append(m.Tombstones, tombstones...))
 		m.Records += offsetsIn(values)
 	}
 	return err

@@ -22,6 +22,8 @@ type Missed struct {
 	// Ranges are the offsets of the records, in ascending order. Values are those among them that no later record replaces.
 	Ranges, Values []replica.Span
 	Records        int64
+	// Tombstones are the offsets of the missed tombstones that the witness still has.
+	Tombstones []replica.Span `cbor:",omitempty"`
 	// Keys are the first keys of Values, as text. They are unknown if a bundle has only their hashes.
 	Keys []string
 	// Transactions are those that lack their marker, by first offset.
@@ -75,11 +77,11 @@ func (m *Missed) IsReplica() bool { return m.Holder.State == replica.Live }
 // MayBeLeadersLoss reports whether the other explanation is that the leader's log has lost the records.
 func (m *Missed) MayBeLeadersLoss() bool { return IsDisputed(m) && !m.Leads }
 
-// MissedRanges returns the offsets of the records that some copy keeps because it has missed a tombstone or a marker.
-// That another copy lacks them is no loss, and no repair may copy them.
+// MissedRanges returns the offsets of the records that some copy keeps because it has missed a tombstone or a marker, and
+// those of the tombstones. That another copy lacks them is no loss, and no repair may copy them.
 func (p *Partition) MissedRanges() (list []replica.Span) {
 	for _, m := range p.Missed {
-		list = append(list, m.Ranges...)
+		list = append(append(list, m.Ranges...), m.Tombstones...)
 	}
 	return spans.Merge(list)
 }
