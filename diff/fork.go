@@ -11,7 +11,7 @@ import (
 )
 
 // marginBytes is how much of both logs is compared by record around a place at which their timestamps meet.
-var marginBytes = int64(threshold.Of(1<<20, 256))
+var marginBytes = int64(threshold.Of(128<<10, 256))
 
 // apartRange is a range in which two logs have batches of different leader epochs and different times at every offset.
 // Equal records have equal timestamps, so such a range has none.
