@@ -38,6 +38,20 @@ func otherLost(p *incident.Partition, pieces []Piece) (list []Piece) {
 	return list
 }
 
+// PastDamage extends a lost range over any damage directly after it, so that the export reports those bytes as skipped.
+// After a crash, damage at the end of a log is a write that never reached the disk, like a torn batch.
+func PastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {
+	for _, a := range log.Anomalies.Kept {
+		isDamage := a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole
+		follows := a.From == to && a.To > to
+		isUnwritten := a.To >= log.LogEndOffset && len(p.Crashes) > 0
+		if isDamage && follows && !isUnwritten {
+			to = a.To
+		}
+	}
+	return to
+}
+
 // HoldersOf returns the sources that have the records of a loss.
 func HoldersOf(l *incident.Loss, sources []*incident.Copy) []*incident.Copy {
 	if l.From == nil || l.To == nil {
