@@ -89,6 +89,22 @@ func TestWhenALogHasARecord(t *testing.T) {
 	}
 }
 
+func TestARetryBelowTheLogStartOfTheHolderIsFound(t *testing.T) {
+	const (
+		sent   = " records=2 ts=1 key=k value=v pid=7 pepoch=0 seq=0"
+		holder = "batch records=4 ; segment 5 ; batch base=5" + sent + " ; batch value=lost ; logstart 5"
+	)
+	for log, want := range map[string]string{
+		"batch epoch=1" + sent + " ; batch epoch=1 records=6": "7..8",
+		"batch epoch=1" + sent:                                "7..8",
+		"batch epoch=1 records=8":                             "5..8",
+	} {
+		if got := lacking(t, log, holder, false); got != want {
+			t.Errorf("%s: the log lacks %q, want %q", log, got, want)
+		}
+	}
+}
+
 // The fork is long enough that its headers prove most of it.
 func TestAReplayInsideALongForkIsFound(t *testing.T) {
 	const same = "ts=1700000000000 step=0 size=4000 value=again"
