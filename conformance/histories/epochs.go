@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"kafsck/internal/testing/historytest"
 )
@@ -34,9 +35,13 @@ func checkRepairedEpochs(h *historytest.History) (historytest.Result, error) {
 		if err != nil {
 			return result, err
 		}
+		start, err := startAfterLoading(h, p, b)
+		if err != nil {
+			return result, err
+		}
 		for _, i := range b.Stored {
 			r := p.Records[i]
-			isServed := r.Offset >= b.Start && !r.Deleted
+			isServed := r.Offset >= start && !r.Deleted
 			if isServed && epochAt(entries, r.Offset) != r.Epoch {
 				result.Worsen(historytest.Silent)
 				result.Violate("wrong-epoch", "broker %d has %v, but its repaired checkpoint has %v", b.ID, r, entries)
@@ -44,6 +49,24 @@ func checkRepairedEpochs(h *historytest.History) (historytest.Result, error) {
 		}
 	}
 	return result, nil
+}
+
+// startAfterLoading returns the offset below which a broker needs no epochs. A truncation can lower the log start before
+// the checkpoint has it. The next start then takes the checkpoint's, and LogLoader cuts the epochs there.
+func startAfterLoading(h *historytest.History, p *historytest.Partition, b historytest.Broker) (int64, error) {
+	text, err := os.ReadFile(filepath.Join(h.Disks, filepath.Dir(b.Dir), "log-start-offset-checkpoint"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return 0, err
+	}
+	for line := range strings.Lines(string(text)) {
+		var topic string
+		var partition, start int64
+		_, err := fmt.Sscan(line, &topic, &partition, &start)
+		if err == nil && fmt.Sprint(topic, "-", partition) == p.Name && start < b.End {
+			return max(start, b.Start), nil
+		}
+	}
+	return b.Start, nil
 }
 
 // repairEpochs damages one broker's checkpoint in a copy of the disks, and returns the entries of the file that kafsck writes.
