@@ -38,6 +38,19 @@ func otherLost(p *incident.Partition, pieces []Piece) (list []Piece) {
 	return list
 }
 
+// damageAfter returns the damaged offsets that the export reads together with the pieces.
+func damageAfter(p *incident.Partition, pieces []Piece) (list []Piece) {
+	if len(p.Losses) == 0 {
+		return nil
+	}
+	for _, x := range pieces {
+		if to := PastDamage(p, x.Copy.Log, x.To); to > x.To {
+			list = append(list, Piece{replica.Span{From: x.To, To: to}, x.Epoch, x.Copy})
+		}
+	}
+	return list
+}
+
 // PastDamage extends a lost range over any damage directly after it, so that the export reports those bytes as skipped.
 // After a crash, damage at the end of a log is a write that never reached the disk, like a torn batch.
 func PastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {

@@ -21,7 +21,21 @@ func TestLostRecordsAreCollectedFromAHolder(t *testing.T) {
 		{"A fork needs nothing more", "create 1,2" + uncleanElection + "replica 2 e0:0..5 e1:5..7 ; replica 1 e0:0..10", "1 e0:5..10, 2 e1:5..7"},
 		{"The latest value of a key is collected although the epochs agree",
 			compacted + " ; replica 1 e0:0..3 e0:4..10 ; hw 10 ; replica 2 e0:0..10 ; hw 10", "2 e0:3..4"},
+		{"The export reads the damage after lost records too",
+			"create 1,2" + uncleanElection + "replica 2 e0:0..5 e1:5..7 ; replica 1 e0:0..10 ; damage batch=7 field=crc ; hw 10 ; clean",
+			"1 e0:5..7, 1 e0:8..10, 2 e1:5..7, 1 e0:7..8"},
 	}.Check(t, incident.Options{Stopped: true}, func(p *incident.Partition) string {
+		return describe(keep.ToCollect(t.Context(), p, keep.DefaultLimit))
+	})
+}
+
+func TestATransactionWhoseMarkerIsInNoCopyIsCollectedFromTheLeader(t *testing.T) {
+	const begun = " e0:0..3 ; batch records=2 pid=7 pepoch=0 seq=0 txn ; "
+	const leader = "replica 2" + begun + "records e1:5..7 ; marker abort pid=7 pepoch=1"
+	scenario.Rules[string]{
+		{"A later marker has aborted it", "create 1,2" + uncleanElection + "replica 1" + begun + "hw 9 \n" + leader, "2 e0:3..5"},
+		{"Without a loss, nothing is needed", "create 1,2 \n fence 1 ; leader 2 isr=2 \n replica 1" + begun + "hw 5 \n" + leader, ""},
+	}.Check(t, incident.Options{Running: []int32{2}, Hanging: true}, func(p *incident.Partition) string {
 		return describe(keep.ToCollect(t.Context(), p, keep.DefaultLimit))
 	})
 }
