@@ -15,7 +15,7 @@ import (
 // counterpartsIn returns the records that a holder has in a fork, and that the leader's log has too. Where the inputs do
 // not show them, the restore compares the records.
 func counterpartsIn(log, holder *incident.Copy) ([]diff.Match, error) {
-	if log == holder || log.IsOutline {
+	if log == holder || log.IsOutline || !log.IsRelatedTo(holder) {
 		return nil, nil
 	}
 	matches, err := diff.Counterparts(log.Content(), holder.Content())
@@ -28,19 +28,17 @@ func counterpartsIn(log, holder *incident.Copy) ([]diff.Match, error) {
 // takenOffsets returns the offsets of the leader's log whose records stand for records that are not exported. They are
 // no copies of lost records, however equal they are.
 func takenOffsets(p *incident.Partition, log *incident.Copy, sources []*export.Source) (taken []replica.Span, err error) {
+	if len(sources) == 0 {
+		return nil, nil
+	}
 	for c := range p.ReadableCopies {
-		if !slices.ContainsFunc(sources, func(s *export.Source) bool { return s.Log == c.Log }) {
-			continue
-		}
 		matches, err := counterpartsIn(log, c)
 		if err != nil {
 			return nil, err
 		}
 		var exported []replica.Span
 		for _, s := range sources {
-			if s.Log.Lineage.At(s.From) == c.Log.Lineage.At(s.From) {
-				exported = append(exported, replica.Span{From: s.From, To: s.To})
-			}
+			exported = append(exported, spans.Gaps(c.Log.OtherEpochs(s.Log), s.From, s.To)...)
 		}
 		exported = spans.Merge(exported)
 		for _, m := range matches {

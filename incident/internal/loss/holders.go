@@ -11,27 +11,35 @@ import (
 
 // reportedFor returns the gone records of a holder that no other one reports. That is the first holder of a record,
 // unless two forks have it, and the later holder shows a better outcome of its transaction.
-func reportedFor(holders []*model.Copy, i int, gone map[int][]diff.Gone, resent map[int][]replica.Span) ([]diff.Gone, error) {
+//
+// unreported has, by copy, the offsets whose records an earlier holder has but does not report: the leader has a retry,
+// which stands for no equal record of another producer, or a later holder reports them. Those of this holder are added.
+func reportedFor(holders []*model.Copy, i int, gone map[int][]diff.Gone, unreported map[int][]replica.Span) ([]diff.Gone, error) {
 	h := holders[i]
 	mine := gone[h.Index]
-	for k, other := range holders {
-		if k == i || k > i && !h.Log.HasTransactions() {
-			continue
-		}
-		// The retry of the other's record does not stand for an equal one of another producer.
-		reported, err := heldBy(other, h, subtract(mine, resent[other.Index]))
+	for _, earlier := range holders[:i] {
+		reported, err := heldBy(earlier, h, subtract(mine, unreported[earlier.Index]))
 		if err != nil {
 			return nil, err
 		}
-		if k > i {
-			theirs := gone[other.Index]
-			equal, err := heldBy(h, other, theirs)
-			if err != nil {
-				return nil, err
-			}
-			reported = spans.Intersect(reported, diff.SpansOf(subtract(theirs, equal)))
-		}
 		mine = subtract(mine, reported)
+	}
+	if !h.Log.HasTransactions() {
+		return mine, nil
+	}
+	for _, later := range holders[i+1:] {
+		theirs := gone[later.Index]
+		held, err := heldBy(later, h, mine)
+		if err != nil {
+			return nil, err
+		}
+		asGood, err := heldBy(h, later, theirs)
+		if err != nil {
+			return nil, err
+		}
+		better := spans.Intersect(held, diff.SpansOf(subtract(theirs, asGood)))
+		unreported[h.Index] = spans.Merge(append(unreported[h.Index], better...))
+		mine = subtract(mine, better)
 	}
 	return mine, nil
 }

@@ -103,7 +103,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	compacted := p.Compacted()
 	estimatesBefore := j.Estimates.Count
 	gone := map[int][]diff.Gone{}
-	resent := map[int][]replica.Span{}
+	unreported := map[int][]replica.Span{}
 	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
 		list, err := goneFrom(p, leader, h)
@@ -129,7 +129,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		for _, s := range again {
 			retried = append(spans.Remove(retried, s.From, s.To), s)
 		}
-		gone[h.Index], resent[h.Index] = subtract(list, again), again
+		gone[h.Index], unreported[h.Index] = subtract(list, again), again
 	}
 	estimated := j.Estimates.Count > estimatesBefore
 	witnesses, err := j.witnesses(leader, holders, gone)
@@ -144,7 +144,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	}
 	// Each record is reported for one holder only, and ranges are split where the holders change.
 	for i, h := range holders {
-		mine, err := reportedFor(holders, i, gone, resent)
+		mine, err := reportedFor(holders, i, gone, unreported)
 		if err != nil {
 			return nil, nil, err
 		}
