@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -168,6 +169,26 @@ batch base=6 records=1 epoch=2 key=k2 value=newest ts=2005`)
 		}
 		if n == 3 && len(got) != len(want) {
 			t.Errorf("%d records, want %d", len(got), len(want))
+		}
+	}
+}
+
+func TestARetryIsAsOldAsItsOriginal(t *testing.T) {
+	const retried = "batch key=a value=same ts=5 pid=7 pepoch=0 seq=0 "
+	fsys := built(t, "broker 1 ; topic t-0 ; segment 0 ; batch key=a ; "+retried+"; batch key=a value=same ts=5\n"+
+		"broker 2 ; topic t-0 ; segment 0 ; "+retried+"epoch=1")
+	now := (&Source{Log: logOf(t, fsys, 2, "t-0"), Taken: receipt.Taken{{Epoch: 1, From: 0, To: 1, OriginalFrom: 1}}}).Everything()
+	for offset, want := range map[int64]MarkKind{0: Superseded, 2: Absent} {
+		old := &Source{Log: logOf(t, fsys, 1, "t-0"), From: offset, To: offset + 1}
+		var got MarkKind
+		for r, err := range Compare(t.Context(), func() iter.Seq2[*Record, error] { return old.Records(t.Context()) }, now) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = r.Lost.Mark.Kind
+		}
+		if got != want {
+			t.Errorf("offset %d is %s, want %s", offset, got, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/epoch"
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/base/spans"
@@ -25,9 +26,9 @@ func counterpartsIn(log, holder *incident.Copy) ([]diff.Match, error) {
 	return matches, err
 }
 
-// takenOffsets returns the offsets of the leader's log whose records stand for records that are not exported. They are
-// no copies of lost records, however equal they are.
-func takenOffsets(p *incident.Partition, log *incident.Copy, sources []*export.Source) (taken []replica.Span, err error) {
+// takenRecords returns the records of the leader's log that stand for records which are not exported. They are no copies of
+// lost records, however equal they are.
+func takenRecords(p *incident.Partition, log *incident.Copy, sources []*export.Source) (taken receipt.Taken, err error) {
 	if len(sources) == 0 {
 		return nil, nil
 	}
@@ -36,6 +37,9 @@ func takenOffsets(p *incident.Partition, log *incident.Copy, sources []*export.S
 		if err != nil {
 			return nil, err
 		}
+		if len(matches) == 0 {
+			continue
+		}
 		var exported []replica.Span
 		for _, s := range sources {
 			exported = append(exported, spans.Gaps(c.Log.OtherEpochs(s.Log), s.From, s.To)...)
@@ -43,21 +47,27 @@ func takenOffsets(p *incident.Partition, log *incident.Copy, sources []*export.S
 		exported = spans.Merge(exported)
 		for _, m := range matches {
 			for _, s := range spans.Gaps(exported, m.From, m.To) {
-				taken = append(taken, replica.Span{From: s.From + m.Shift, To: s.To + m.Shift})
+				taken = appendTaken(taken, log.Log.Lineage, c.Log.Lineage, s, m.Shift)
 			}
 		}
 	}
-	return spans.Merge(taken), nil
+	return taken.Sorted(), nil
 }
 
-// describeTaken adds the leader epochs, because the restore may meet another log.
-func describeTaken(log *replica.Log, taken []replica.Span) (list []receipt.EpochRange) {
-	for _, r := range log.Lineage {
-		for _, s := range spans.Clip(taken, r.From, r.To) {
-			list = append(list, receipt.EpochRange{Epoch: r.Epoch, From: s.From, To: s.To})
+// appendTaken splits a range of the holder's offsets wherever either log changes its leader epoch.
+func appendTaken(taken receipt.Taken, leader, holder epoch.Lineage, s replica.Span, shift int64) receipt.Taken {
+	for _, original := range holder {
+		from, to := max(s.From, original.From)+shift, min(s.To, original.To)+shift
+		if from >= to {
+			continue
+		}
+		for _, r := range leader {
+			if lo, hi := max(from, r.From), min(to, r.To); lo < hi {
+				taken = append(taken, receipt.TakenRange{Epoch: r.Epoch, From: lo, To: hi, OriginalEpoch: original.Epoch, OriginalFrom: lo - shift})
+			}
 		}
 	}
-	return list
+	return taken
 }
 
 // unendedTransactions finds the committed records whose counterparts are in a transaction that the leader has not

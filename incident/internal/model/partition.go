@@ -151,7 +151,7 @@ type Partition struct {
 	Remote RemoteList
 	// Remains is nil unless records that Kafka has removed can still be saved.
 	Remains *Remains
-	// Retried counts the truncated records that their producer wrote again at another offset.
+	// Retried counts the truncated records that their producer wrote again at another offset or time.
 	Retried int64
 	// Stall is nil unless the leader holds records back from consumers.
 	Stall *Stall

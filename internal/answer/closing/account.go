@@ -31,8 +31,10 @@ type account struct {
 	receipts     []receiptRange
 	lacks        []*lack
 	pending      []pending
-	cursor       cursor
-	newTimes     *newTimes // nil until they are needed
+	// replaced has the hashed requests of the records whose key has a later lost value. A broker's timestamp makes their retries look newer.
+	replaced map[uint64]bool
+	cursor   cursor
+	newTimes *newTimes // nil until they are needed
 	// matched are the offsets of the new log that account for a record already.
 	matched offsetSet
 	fates   map[Fate]int64

@@ -214,7 +214,9 @@ func TestEqualValuesUnderTheBrokersTimestamps(t *testing.T) {
 	)
 	checkRows(t, []row{
 		{"The next heartbeat is a new record", lost, healed + ping + "pid=7 seq=1 appendtime=2", "", "1 missing, gap 5..6 yes"},
-		{"A retry is not", lost, healed + ping + "pid=7 seq=0 appendtime=2", "", "1 restored, passes"},
+		{"The retry of an older value replaces no lost one", compact + oldLeader + "batch key=a pid=7 pepoch=0 seq=0 value=1 appendtime=1\nbatch key=a appendtime=2\nhw 7",
+			compact + newLeader + "batch key=a pid=7 pepoch=0 seq=0 value=1 appendtime=3", "", "1 missing, 1 superseded, gap 6..7 yes"},
+		{"A retry is no new record", lost, healed + ping + "pid=7 seq=0 appendtime=2", "", "1 restored, passes"},
 		{"Nor is what a restore has sent", lost, healed + ping + "pid=4503599627370496 seq=0 appendtime=2", "", "1 restored, passes"},
 	})
 }

@@ -16,6 +16,9 @@ import (
 // pendingBytes is the part of the memory budget for each pending record. It takes up to a quarter of that.
 const pendingBytes = 1 << 10
 
+// maxReplaced bounds how many replaced records are remembered from earlier searches.
+const maxReplaced = 1 << 20
+
 // pending is a record of the first evidence that has to be looked for by its content.
 type pending struct {
 	record
@@ -78,7 +81,16 @@ func (a *account) dropReplaced() {
 		}
 	}
 	before := len(a.pending)
-	a.pending = slices.DeleteFunc(a.pending, func(r pending) bool { return r.position().before(last[r.key]) })
+	if a.replaced == nil || len(a.replaced) > maxReplaced {
+		a.replaced = map[uint64]bool{}
+	}
+	a.pending = slices.DeleteFunc(a.pending, func(r pending) bool {
+		isReplaced := r.position().before(last[r.key])
+		if request, ok := r.Request(); ok && isReplaced && r.IsAppendTime {
+			a.replaced[maphash.Comparable(seed, request)] = true
+		}
+		return isReplaced
+	})
 	a.count(Superseded, int64(before-len(a.pending)))
 }
 
@@ -212,7 +224,11 @@ func (a *account) searchRange(l *replica.Log, from, to int64, use func(record), 
 func (a *account) match(w *wanted, found *record) {
 	var r *pending
 	if request, ok := found.Request(); ok {
-		r = w.byRequest.pop(maphash.Comparable(seed, request))
+		hash := maphash.Comparable(seed, request)
+		if a.replaced[hash] {
+			return
+		}
+		r = w.byRequest.pop(hash)
 	}
 	if r == nil {
 		r = w.byContent.pop(maphash.Comparable(seed, found.Content()))

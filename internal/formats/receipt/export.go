@@ -32,7 +32,7 @@ type ExportedPartition struct {
 	// Resumed has, by group, the first offset that it committed after the crash or the election.
 	Resumed map[string]int64 `json:"resumed,omitempty"`
 	// Taken are the offsets of the leader's log whose records stand for records that are not in the export.
-	Taken []EpochRange `json:"taken,omitempty"`
+	Taken Taken `json:"taken,omitempty"`
 	// GivenUp is set if the export leaves out the lost records because the operator has given them up.
 	GivenUp bool `json:"givenUp,omitempty"`
 	// Hanging are the first offsets of the hanging transactions that were not committed.

@@ -309,7 +309,7 @@ func (t *Triage) remarks(all bool) (out []string) {
 		say("%s to a deleted topic, so missing records there are not counted as lost.", words.Count(n, "partition belongs", "partitions belong"))
 	}
 	if t.retried > 0 {
-		say("%s not lost but written again at another offset, by an idempotent retry.", words.Count(t.retried, "record was", "records were"))
+		say("%s not lost but written again, by an idempotent retry.", words.Count(t.retried, "record was", "records were"))
 	}
 	if !all {
 		return out

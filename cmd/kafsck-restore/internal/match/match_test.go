@@ -141,11 +141,13 @@ func TestOutcomes(t *testing.T) {
 
 func TestARecordOfTheLeaderStandsForOnlyOne(t *testing.T) {
 	lost := &lostfile.Record{Head: lostfile.Head{Offset: fork + 1, Epoch: 1, ProducerID: none, Sequence: none}, State: export.None, Body: body("t=x")}
-	for want, taken := range map[receipt.Outcome][]receipt.EpochRange{
-		receipt.Missing: {{Epoch: 2, From: fork, To: fork + 1}},
-		receipt.Present: {{Epoch: 3, From: fork, To: fork + 1}},
+	for want, taken := range map[receipt.Outcome]receipt.Taken{
+		receipt.Missing:    {{Epoch: 2, From: fork, To: fork + 1, OriginalEpoch: 1, OriginalFrom: fork}},
+		receipt.Superseded: {{Epoch: 2, From: fork, To: fork + 1, OriginalEpoch: 1, OriginalFrom: fork + 2}},
+		receipt.Present:    {{Epoch: 3, From: fork, To: fork + 1}},
 	} {
-		p, err := Load(func(yield func(*lostfile.Record, error) bool) { yield(lost, nil) }, 1, Options{Writer: writer, Rewriter: rewriter, Taken: taken})
+		o := Options{Compacted: true, Writer: writer, Rewriter: rewriter, Taken: taken}
+		p, err := Load(func(yield func(*lostfile.Record, error) bool) { yield(lost, nil) }, 1, o)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,6 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
-	"kafsck/internal/base/spans"
 )
 
 // Live is a data record of the live log.
@@ -124,11 +123,11 @@ func (p *Partition) observeOther(s *seen, transactional bool) {
 	if i == none && isUntimed && p.mayBeReplayed(s, transactional) {
 		return
 	}
-	if i == none {
+	if i != none {
+		p.noteCopy(i, s.offset, present)
+	} else if !p.precedesLostValue(s) {
 		p.noteOther(s.key, s.position(), s.timestamp, s.body)
-		return
 	}
-	p.noteCopy(i, s.offset, present)
 }
 
 // copyOf returns the entry of which s is certainly a copy, or none.
@@ -167,7 +166,17 @@ func (p *Partition) copyOf(s *seen) int32 {
 
 // isTaken reports whether the export has found that s stands for a record which is not lost.
 func (p *Partition) isTaken(s *seen) bool {
-	return !p.Redirected && spans.OverlapsSorted(p.taken[s.epoch], s.offset, s.offset+1)
+	_, _, isTaken := p.Taken.Original(s.epoch, s.offset)
+	return isTaken
+}
+
+// precedesLostValue reports whether s stands for a record that the fork has before the last lost value of its key.
+func (p *Partition) precedesLostValue(s *seen) bool {
+	epoch, offset, isTaken := p.Taken.Original(s.epoch, s.offset)
+	if !isTaken || s.key == none || p.keys[s.key].last == none {
+		return false
+	}
+	return p.entries[p.keys[s.key].last].position().after(position{offset, epoch})
 }
 
 // mayBeReplayed takes a record whose timestamp cannot be compared. It reports whether it has put s aside until the rest

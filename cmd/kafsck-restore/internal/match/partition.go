@@ -16,8 +16,6 @@ import (
 
 	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/export"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/logs/counterpart"
 )
@@ -34,7 +32,7 @@ type Options struct {
 	// someone else's value is written again after a lost record overtook it.
 	Writer, Rewriter int64
 	// Taken is as in the export's description of the partition.
-	Taken []receipt.EpochRange
+	Taken receipt.Taken
 }
 
 // Partition is the lost records of one partition and what the live log has shown about them.
@@ -58,8 +56,7 @@ type Partition struct {
 	repeated  map[int32]bool      // by entry; see Repeated
 	originals map[int32]int32     // by resent entry
 	written   []written
-	marks     []mark           // only if not Redirected
-	taken     map[int32][]span // Options.Taken by leader epoch, merged
+	marks     []mark // only if not Redirected
 	// pending has the records of each producer's open transaction that matter for a lost record if it commits.
 	pending   map[int64][]seen
 	producers map[int64]*producer
@@ -77,8 +74,6 @@ type Partition struct {
 }
 
 type sum = xxh3.Uint128
-
-type span struct{ From, To int64 }
 
 func compareSums(a, b sum) int { return cmp.Or(cmp.Compare(a.Hi, b.Hi), cmp.Compare(a.Lo, b.Lo)) }
 
@@ -159,12 +154,9 @@ func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Pa
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64, reusedFrom: notReused,
 		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
 		pending: map[int64][]seen{}, producers: map[int64]*producer{}, originals: map[int32]int32{}}
-	p.taken = map[int32][]span{}
-	for _, r := range o.Taken {
-		lists.AppendAt(p.taken, r.Epoch, span{r.From, r.To})
-	}
-	for epoch, list := range p.taken {
-		p.taken[epoch] = spans.Merge(list)
+	p.Taken = o.Taken.Sorted()
+	if o.Redirected {
+		p.Taken = nil
 	}
 	if o.Compacted {
 		p.keys = make([]key, 0, count)
