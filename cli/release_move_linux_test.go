@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -23,9 +22,7 @@ func TestReleasedMoveIsUndone(t *testing.T) {
 		releasedMove.enter(t, state)
 		requireNoFieldLost(t, glob(t, "disk", "*.kafsck-*", "repair.json")[0], &repair.Done{})
 		requireExit(t, 0, undoCommand(t))
-		for _, kept := range glob(t, "disk", "*", "prestart-*") {
-			must(t, os.Remove(kept))
-		}
+		removePrestartFiles(t)
 		releasedMove.requireFiles(t, "planned", "disk")
 	}
 }

@@ -44,7 +44,10 @@ var releaseWithUnproved = pinned("ffa5eb77", "release-ffa5eb77")
 // releaseWithMove has pinned only its interfaces, and a repair that moves a log aside.
 var releaseWithMove = pinned("6fc2474a", "release-6fc2474a")
 
-var allReleases = append(slices.Clone(releases), releaseWithMove)
+// currentRelease has pinned its flags and JSON fields, shards, and a repair with the leader's batches.
+var currentRelease = pinned("5bfbaffc", "release-5bfbaffc")
+
+var allReleases = append(slices.Clone(releases), releaseWithMove, currentRelease)
 
 // releases have pinned shards and a file of prestart, if they could write those.
 var releases = slices.Concat(completeReleases, []release{releaseWithUnproved})
@@ -261,7 +264,7 @@ func exportedRecords(t *testing.T, path string) (records []*export.Record) {
 // The first release had neither bundles nor shards.
 var (
 	releasesWithBundles = completeReleases[1:]
-	releasesWithShards  = releases[1:]
+	releasesWithShards  = slices.Concat(releases[1:], []release{currentRelease})
 )
 
 // lostRanges lists what identifies and grades each loss in JSON output.

@@ -88,6 +88,12 @@ shards loss loss ../unclean-election/stage-b
 shards transactions ../transactions/stage1-killed
 shards truncation ../hw-truncation-loss/stage-d --acks ../hw-truncation-loss/acks.jsonl
 shards power-cut ../recovery-power-loss/power-restarted
+# For the disk of one broker, shards also store the plan that they have tried.
+tar -C "$work" -xf "$here/../fixtures/one-broker.tar.zst"
+chmod -R u+w ../one-broker
+segments=(../one-broker/killed/broker-2/orders-1/*.log)
+printf damage | dd of="${segments[1]}" bs=1 seek=100 conv=notrunc status=none
+shards one-broker ../one-broker/killed/broker-2
 
 # A file of prestart, which is a bundle too, beside the logs after the start has truncated them.
 chmod -R u+w ../unclean-election
