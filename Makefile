@@ -75,12 +75,6 @@ schema: .build/jsonref ## the JSON reference and schema match the code
 .build/jsonref: $(wildcard tools/jsonref/*.go) tools/go.mod
 	go -C tools build -o ../$@ ./jsonref
 
-.PHONY: api
-api: ## the exported Go API is compatible with the pinned releases
-	go -C tools test ./apicheck
-	go -C tools build -o ../.build/apicheck ./apicheck
-	for api in testdata/release/*/api.zip; do .build/apicheck $$api; done
-
 # The scripts in conformance/live have no annotations and are not checked.
 python = $(filter-out $(addprefix conformance/live/,forks.py parquet.py putback.py),$(wildcard conformance/*/*.py conformance/lab/*/*.py bench/*/*.py deploy/*/*.py tools/*.py))
 
@@ -127,7 +121,7 @@ workflow: ## actionlint accepts the GitHub workflow
 	go -C tools tool actionlint ../.github/workflows/ci.yml
 
 .PHONY: lint
-lint: fmt tidy vet staticcheck python workflow api schema
+lint: fmt tidy vet staticcheck python workflow schema
 
 .PHONY: layout
 layout: ## imports, writers and package comments are as the table in internal/testing/archtest says

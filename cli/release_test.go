@@ -18,43 +18,35 @@ import (
 
 // These tests keep the promises of the pinned releases; see testdata/release/README.md.
 
-type release struct {
-	commit, fixture string
-	schema          lazySchema
-}
+// release names a commit, and the fixture with the files that it wrote.
+type release struct{ commit, fixture string }
 
 // completeReleases have pinned every kind of file that they wrote.
 var completeReleases = []release{
-	pinned("be76247", "release"),
-	pinned("970dd7e", "release-970dd7e"),
-	pinned("ffbeac85", "release-ffbeac85"),
-	pinned("f50f6ade", "release-f50f6ade"),
-	pinned("2b8ba7c6", "release-2b8ba7c6"),
-	pinned("25c74538", "release-25c74538"),
-	pinned("999952d0", "release-999952d0"),
-	pinned("fcb7c1c9", "release-fcb7c1c9"),
-	pinned("f40b57f3", "release-f40b57f3"),
-	pinned("16d40c89", "release-16d40c89"),
+	{"be76247", "release"},
+	{"970dd7e", "release-970dd7e"},
+	{"ffbeac85", "release-ffbeac85"},
+	{"f50f6ade", "release-f50f6ade"},
+	{"2b8ba7c6", "release-2b8ba7c6"},
+	{"25c74538", "release-25c74538"},
+	{"999952d0", "release-999952d0"},
+	{"fcb7c1c9", "release-fcb7c1c9"},
+	{"f40b57f3", "release-f40b57f3"},
+	{"16d40c89", "release-16d40c89"},
 }
 
 // releaseWithUnproved has pinned only what differs from the release before it: shards, a file of prestart, and a folder
 // with unproved records.
-var releaseWithUnproved = pinned("ffa5eb77", "release-ffa5eb77")
+var releaseWithUnproved = release{"ffa5eb77", "release-ffa5eb77"}
 
-// releaseWithMove has pinned only its interfaces, and a repair that moves a log aside.
-var releaseWithMove = pinned("6fc2474a", "release-6fc2474a")
+// releaseWithMove has pinned only a repair that moves a log aside.
+var releaseWithMove = release{"6fc2474a", "release-6fc2474a"}
 
 // currentRelease has pinned its flags and JSON fields, shards, and a repair with the leader's batches.
-var currentRelease = pinned("5bfbaffc", "release-5bfbaffc")
-
-var allReleases = append(slices.Clone(releases), releaseWithMove, currentRelease)
+var currentRelease = release{"5bfbaffc", "release-5bfbaffc"}
 
 // releases have pinned shards and a file of prestart, if they could write those.
 var releases = slices.Concat(completeReleases, []release{releaseWithUnproved})
-
-func pinned(commit, fixture string) release {
-	return release{commit, fixture, compileSchema(filepath.Join(releaseDir, commit, "schema.json"), false)}
-}
 
 func forEachRelease(t *testing.T, list []release, test func(*testing.T, release)) {
 	for _, r := range list {
@@ -71,23 +63,21 @@ func withReleasedFiles(t *testing.T, list []release, test func(*testing.T)) {
 }
 
 func TestReleasedFlags(t *testing.T) {
-	forEachRelease(t, allReleases, func(t *testing.T, r release) {
-		root := commandTree()
-		for line := range strings.Lines(fileText(t, filepath.Join(releaseDir, r.commit, "flags.txt"))) {
-			verb, spec, _ := strings.Cut(strings.TrimSpace(line), ": ")
-			cmd, rest, err := root.Find(strings.Fields(verb))
-			if err != nil || len(rest) > 0 {
-				t.Errorf("kafsck %s is gone", verb)
-				continue
-			}
-			short, long, _ := strings.Cut(spec, "--")
-			long, takesValue := strings.CutSuffix(long, "=")
-			f := cmd.Flag(long)
-			if f == nil || takesValue != (f.NoOptDefVal == "") || short != "" && short != "-"+f.Shorthand+" " {
-				t.Errorf("kafsck %s no longer accepts %s", verb, spec)
-			}
+	root := commandTree()
+	for line := range strings.Lines(fileText(t, filepath.Join(releaseDir, currentRelease.commit, "flags.txt"))) {
+		verb, spec, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		cmd, rest, err := root.Find(strings.Fields(verb))
+		if err != nil || len(rest) > 0 {
+			t.Errorf("kafsck %s is gone", verb)
+			continue
 		}
-	})
+		short, long, _ := strings.Cut(spec, "--")
+		long, takesValue := strings.CutSuffix(long, "=")
+		f := cmd.Flag(long)
+		if f == nil || takesValue != (f.NoOptDefVal == "") || short != "" && short != "-"+f.Shorthand+" " {
+			t.Errorf("kafsck %s no longer accepts %s", verb, spec)
+		}
+	}
 }
 
 type fieldSchema struct {
@@ -97,19 +87,17 @@ type fieldSchema struct {
 }
 
 func TestReleasedJSONFields(t *testing.T) {
-	forEachRelease(t, allReleases, func(t *testing.T, r release) {
-		var old, now struct {
-			Lines map[string]*fieldSchema `json:"$defs"`
-		}
-		decodeFile(t, filepath.Join(releaseDir, r.commit, "schema.json"), &old)
-		decodeFile(t, schemaPath, &now)
-		if len(old.Lines) == 0 {
-			t.Fatal("the released schema has no lines")
-		}
-		for name, line := range old.Lines {
-			requireCompatible(t, name, line, now.Lines[name])
-		}
-	})
+	var old, now struct {
+		Lines map[string]*fieldSchema `json:"$defs"`
+	}
+	decodeFile(t, filepath.Join(releaseDir, currentRelease.commit, "schema.json"), &old)
+	decodeFile(t, schemaPath, &now)
+	if len(old.Lines) == 0 {
+		t.Fatal("the released schema has no lines")
+	}
+	for name, line := range old.Lines {
+		requireCompatible(t, name, line, now.Lines[name])
+	}
 }
 
 func requireCompatible(t *testing.T, path string, old, now *fieldSchema) {

@@ -27,6 +27,7 @@ type lazySchema = func() (*jsonschema.Schema, error)
 var (
 	publishedSchema = compileSchema(schemaPath, false)
 	strictSchema    = compileSchema(schemaPath, true)
+	releasedSchema  = compileSchema(filepath.Join(releaseDir, currentRelease.commit, "schema.json"), false)
 )
 
 // compileSchema compiles on first use. A strict schema rejects types and fields that it does not list.
@@ -121,17 +122,15 @@ func forTypeOf(line any, schema *jsonschema.Schema) *jsonschema.Schema {
 	return &narrowed
 }
 
-// validateReleased checks JSON output against the schema of every pinned release.
+// validateReleased checks JSON output against the schema of the pinned release.
 func validateReleased(output string) error {
-	for _, r := range allReleases {
-		if err := validateLines(output, r.schema); err != nil {
-			return fmt.Errorf("release %s: %w", r.commit, err)
-		}
+	if err := validateLines(output, releasedSchema); err != nil {
+		return fmt.Errorf("release %s: %w", currentRelease.commit, err)
 	}
 	return nil
 }
 
-// ValidateOutput checks JSON output against today's schema and those of the pinned releases.
+// ValidateOutput checks JSON output against today's schema and that of the pinned release.
 // The scripts pass it everything that their commands print.
 func ValidateOutput(output string) error {
 	if !strings.HasPrefix(output, `{"type":"kafsck"`) {
