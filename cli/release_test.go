@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/export"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/testing/fixture"
 	"kafsck/repair"
 )
@@ -42,7 +43,7 @@ var releaseWithUnproved = release{"ffa5eb77", "release-ffa5eb77"}
 // releaseWithMove has pinned only a repair that moves a log aside.
 var releaseWithMove = release{"6fc2474a", "release-6fc2474a"}
 
-// currentRelease has pinned its flags and JSON fields, shards, and a repair with the leader's batches.
+// currentRelease has pinned its flags and JSON fields, shards, an export, and a repair with the leader's batches.
 var currentRelease = release{"5bfbaffc", "release-5bfbaffc"}
 
 // releases have pinned shards and a file of prestart, if they could write those.
@@ -228,6 +229,29 @@ func TestReleasedExportsMatch(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestReleasedExportWithUncertainEpochsOpensWhole(t *testing.T) {
+	enterReleasedFiles(t, currentRelease)
+	if records := exportedRecords(t, "uncertain.jsonl"); len(records) != 4 {
+		t.Errorf("%d records, want 4", len(records))
+	}
+	type partitionLine struct {
+		Type string `json:"type"`
+		receipt.ExportedPartition
+	}
+	uncertain := 0
+	for _, text := range typedLines[json.RawMessage](t, fileText(t, "uncertain.jsonl"), receipt.ExportedPartitionType) {
+		var line partitionLine
+		write(t, "line.json", string(text))
+		requireNoFieldLost(t, "line.json", &line)
+		if slices.ContainsFunc(line.Ranges, func(l receipt.Loss) bool { return l.AreEpochsUncertain }) {
+			uncertain++
+		}
+	}
+	if uncertain != 7 {
+		t.Errorf("%d partitions have uncertain epochs, want 7", uncertain)
+	}
 }
 
 func exportedRecords(t *testing.T, path string) (records []*export.Record) {

@@ -109,6 +109,10 @@ mkdir unproved/evidence-2
 kafsck collect ../lost-commit/restarted/broker-1 --out unproved/evidence-2/broker-1.kafsck
 kafsck export --lost --grade unproved --out unproved/unproved.jsonl unproved
 
+# An export with ranges whose leader epochs are uncertain.
+tar -C "$work" -xf "$here/../fixtures/recovery-unclean-election.tar.zst"
+kafsck export --lost ../recovery-unclean-election/option-b --out uncertain.jsonl
+
 # Plans and journals hold absolute paths. The tests put their own directory back in.
 # A folder has a checksum of source.json, so that keeps its path.
 find . -name '*.json' ! -name source.json -exec sed -i "s|$PWD|@ROOT@|g" {} +
