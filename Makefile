@@ -61,7 +61,7 @@ docs: .build/jsonref ## regenerate the reference pages and the output that the m
 	.build/jsonref
 	go test ./check ./query -run 'Document$$|^TestFaults$$|^TestReference$$' -update
 	go test ./cli -run '^TestDocs' -update
-	go test ./cmd/kafsck-restore/internal/command -run '^TestDocs' -update
+	go test ./cmd/kafsck-restore/command -run '^TestDocs' -update
 
 .PHONY: screens
 screens: build .build/venv/installed ## regenerate the browser's picture and captures (needs tmux)

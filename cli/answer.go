@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/input"
+	"kafsck/cli/input"
 	"kafsck/internal/base/exit"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/files/demodata"
 	"kafsck/logdir"

@@ -3,9 +3,9 @@ package cli
 import (
 	"context"
 
-	"kafsck/cli/internal/earlier"
-	"kafsck/cli/internal/folder"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/earlier"
+	"kafsck/cli/folder"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/restorer"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
+	"kafsck/cli/restorer"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/collect"
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/place"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/collect"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/place"
+	"kafsck/cli/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/files/bundle"

@@ -3,12 +3,12 @@ package cli
 import (
 	"context"
 
-	"kafsck/cli/internal/collect"
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/folder"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/collect"
+	"kafsck/cli/console"
+	"kafsck/cli/folder"
+	"kafsck/cli/input"
+	"kafsck/cli/request"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/supplement"
 	"kafsck/internal/base/exit"

@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/shard"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/request"
+	"kafsck/cli/shard"
+	"kafsck/cli/statement"
 	"kafsck/internal/base/exit"
 )
 

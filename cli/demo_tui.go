@@ -3,8 +3,8 @@ package cli
 import (
 	"context"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/logdir"
 )

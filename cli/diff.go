@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/shard"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
+	"kafsck/cli/input"
+	"kafsck/cli/request"
+	"kafsck/cli/shard"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/repairrun"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/repair"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/repairrun"
 	"kafsck/internal/testing/fixture"
 	"kafsck/repair"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dumpcompat"
+	"kafsck/cli/console"
+	"kafsck/cli/dumpcompat"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/report"

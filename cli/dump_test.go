@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
+	"kafsck/cli/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/folder"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/folder"
+	"kafsck/cli/input"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 )
 

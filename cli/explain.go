@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/check"
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/explain"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/console"
+	"kafsck/cli/explain"
+	"kafsck/cli/input"
 	"kafsck/finding"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"

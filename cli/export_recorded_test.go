@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"kafsck/cli/internal/input"
+	"kafsck/cli/input"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/testing/fixture"
 )

@@ -14,10 +14,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
-	"kafsck/cli/internal/exportrun"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
+	"kafsck/cli/exportrun"
+	"kafsck/cli/request"
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/testing/fixture"
 )
 

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
-	"kafsck/cli/internal/grep"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
+	"kafsck/cli/grep"
+	"kafsck/cli/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"

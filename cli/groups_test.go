@@ -12,8 +12,8 @@ import (
 	"testing/fstest"
 	"unicode/utf8"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"

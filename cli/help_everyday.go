@@ -4,11 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/cli/internal/dump"
-	"kafsck/internal/base/lazy"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"kafsck/cli/dump"
+	"kafsck/internal/base/lazy"
 )
 
 // everydayFlags are the flags that --help shows for each command, the most useful first. A command

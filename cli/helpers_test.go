@@ -26,7 +26,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"kafsck/cli/internal/request"
+	"kafsck/cli/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 )

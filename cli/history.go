@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/shard"
+	"kafsck/cli/console"
+	"kafsck/cli/shard"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/shard"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
+	"kafsck/cli/shard"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"

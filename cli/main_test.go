@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 )

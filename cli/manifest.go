@@ -3,8 +3,8 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/manifestrun"
+	"kafsck/cli/console"
+	"kafsck/cli/manifestrun"
 	"kafsck/internal/base/exit"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/shard"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/request"
+	"kafsck/cli/shard"
 	"kafsck/finding"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"

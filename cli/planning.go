@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/repairrun"
+	"kafsck/cli/console"
+	"kafsck/cli/repairrun"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/incident"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"

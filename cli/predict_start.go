@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/prestart"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/prestart"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/shard"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
+	"kafsck/cli/shard"
+	"kafsck/cli/statement"
 	"kafsck/finding"
 	"kafsck/internal/base/threshold"
 )

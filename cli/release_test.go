@@ -348,7 +348,7 @@ func TestReleasedReceiptClosesItsIncident(t *testing.T) {
 	})
 }
 
-// A failure here means that a type which shards carry has lost or changed a field; see cli/internal/shard.
+// A failure here means that a type which shards carry has lost or changed a field; see cli/shard.
 func TestReleasedShardsMerge(t *testing.T) {
 	withReleasedFiles(t, releasesWithShards, func(t *testing.T) {
 		results, _ := filepath.Glob("shards/*.merged")

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/repairrun"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/repairrun"
+	"kafsck/cli/request"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"

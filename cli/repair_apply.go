@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/repairrun"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/repairrun"
+	"kafsck/cli/request"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/prestart"
+	"kafsck/cli/console"
+	"kafsck/cli/prestart"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/base/exit"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/base/lists"
 	"kafsck/repair"
 	"kafsck/repair/apply"

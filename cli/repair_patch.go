@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair/apply"

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
-	"kafsck/cli/internal/exportrun"
-	"kafsck/cli/internal/folder"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
+	"kafsck/cli/exportrun"
+	"kafsck/cli/folder"
+	"kafsck/cli/input"
+	"kafsck/cli/request"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"

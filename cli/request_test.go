@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/request"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/request"
+	"kafsck/cli/statement"
 	"kafsck/finding"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"

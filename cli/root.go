@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/check"
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/repairrun"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/repairrun"
+	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/verdict"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/formats/registry"

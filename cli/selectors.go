@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
-	"kafsck/cli/internal/exportrun"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/place"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
+	"kafsck/cli/exportrun"
+	"kafsck/cli/input"
+	"kafsck/cli/place"
+	"kafsck/cli/request"
 	"kafsck/internal/base/exit"
 )
 

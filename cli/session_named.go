@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/input"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/cli/internal/input"
+	"kafsck/cli/input"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"

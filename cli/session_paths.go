@@ -5,9 +5,9 @@ import (
 	"io/fs"
 	"slices"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/statement"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"

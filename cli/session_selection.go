@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/cli/internal/input"
+	"kafsck/cli/input"
 	"kafsck/incident"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/base/exit"

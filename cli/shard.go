@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"kafsck/cli/internal/metrics"
-	"kafsck/cli/internal/shard"
+	"kafsck/cli/metrics"
+	"kafsck/cli/shard"
 	"kafsck/finding"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/base/exit"
 	"kafsck/repair/apply"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cli/internal/exportrun"
+	"kafsck/cli/exportrun"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
 	"kafsck/internal/testing/fixture"

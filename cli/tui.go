@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/request"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
+	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
-	"kafsck/cli/internal/exportrun"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
+	"kafsck/cli/exportrun"
+	"kafsck/cli/input"
 	"kafsck/tui"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/export"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"

@@ -5,8 +5,8 @@ import (
 	"io"
 	"path/filepath"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/dump"
+	"kafsck/cli/console"
+	"kafsck/cli/dump"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report"

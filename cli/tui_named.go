@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/cli/internal/console"
-	"kafsck/cli/internal/input"
+	"kafsck/cli/console"
+	"kafsck/cli/input"
 	"kafsck/internal/files/archive"
 	"kafsck/logdir"
 )

@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 )

@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"kafsck/cli/internal/console"
+	"kafsck/cli/console"
 )
 
 // newCommand makes the command of one verb, with its flags and help.

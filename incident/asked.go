@@ -1,6 +1,6 @@
 package incident
 
-import "kafsck/incident/internal/model"
+import "kafsck/incident/model"
 
 // These types say what the running cluster shows about the replica of one broker; see Cluster.Survey.
 type (

@@ -3,28 +3,28 @@ package incident
 import (
 	"iter"
 
-	"kafsck/incident/internal/findings"
-	"kafsck/incident/internal/history"
-	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/predict"
-	"kafsck/incident/internal/quorum"
-	"kafsck/incident/internal/reader"
-	"kafsck/incident/internal/topics"
-	"kafsck/incident/internal/txns"
+	"kafsck/incident/history"
+	"kafsck/incident/inspect"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
+	"kafsck/incident/quorum"
+	"kafsck/incident/reader"
+	"kafsck/incident/topics"
+	"kafsck/incident/txns"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
 
-// Options says what to read and judge. It is defined as [kafsck/incident/internal/model.Options].
+// Options says what to read and judge. It is defined as [kafsck/incident/model.Options].
 type Options = model.Options
 
-// Partition is the result for one partition. It is defined as [kafsck/incident/internal/model.Partition].
+// Partition is the result for one partition. It is defined as [kafsck/incident/model.Partition].
 type Partition = model.Partition
 
-// Copy is one broker's log of a partition. It is defined as [kafsck/incident/internal/model.Copy].
+// Copy is one broker's log of a partition. It is defined as [kafsck/incident/model.Copy].
 type Copy = model.Copy
 
-// Loss is a range of records that the leader lacks. It is defined as [kafsck/incident/internal/model.Loss].
+// Loss is a range of records that the leader lacks. It is defined as [kafsck/incident/model.Loss].
 type Loss = model.Loss
 
 type (
@@ -224,7 +224,7 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string { return history
 
 func Mended(losses []Loss) bool { return model.Mended(losses) }
 
-func OneTopic(a, b *logdir.Partition) (bool, error) { return findings.OneTopic(a, b) }
+func OneTopic(a, b *logdir.Partition) (bool, error) { return inspect.OneTopic(a, b) }
 
 func Pieces(losses []Loss) iter.Seq[*Loss] { return model.Pieces(losses) }
 

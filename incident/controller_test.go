@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/incident/internal/controller"
+	"kafsck/incident/controller"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"

@@ -9,5 +9,5 @@
 // If the leader's disk is absent, the result is "cannot determine", never "nothing lost". Stale
 // metadata are not taken for the present state. The package writes no files.
 //
-// Most types are aliases, with their fields and methods in [kafsck/incident/internal/model].
+// Most types are aliases, with their fields and methods in [kafsck/incident/model].
 package incident

@@ -1,7 +1,7 @@
 package incident
 
 import (
-	"kafsck/incident/internal/ensemble"
+	"kafsck/incident/ensemble"
 	"kafsck/internal/admin/clusterstate"
 )
 

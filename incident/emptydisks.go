@@ -3,7 +3,7 @@ package incident
 import (
 	"slices"
 
-	"kafsck/incident/internal/model"
+	"kafsck/incident/model"
 	"kafsck/logdir"
 )
 

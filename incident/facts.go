@@ -1,6 +1,6 @@
 package incident
 
-import "kafsck/incident/internal/model"
+import "kafsck/incident/model"
 
 // Facts is what the verdict needs to know about a partition beyond its results. See Partition.Facts.
 type Facts = model.Facts

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/incident/internal/topics"
+	"kafsck/incident/topics"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internaltopic"
 )

@@ -5,14 +5,14 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/incident/internal/crash"
-	"kafsck/incident/internal/findings"
-	"kafsck/incident/internal/known"
-	"kafsck/incident/internal/loss"
-	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/reader"
-	"kafsck/incident/internal/topics"
-	"kafsck/incident/internal/txns"
+	"kafsck/incident/crash"
+	"kafsck/incident/inspect"
+	"kafsck/incident/known"
+	"kafsck/incident/loss"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
+	"kafsck/incident/topics"
+	"kafsck/incident/txns"
 	"kafsck/internal/admin/zkstate"
 	"kafsck/logdir"
 )
@@ -34,8 +34,8 @@ type Incident struct {
 	shared   sharedReads
 	lines    model.ServerLines
 	ignored  loss.IgnoredEvidence
-	space    findings.SpaceSigns
-	unserved findings.UnservedDirs
+	space    inspect.SpaceSigns
+	unserved inspect.UnservedDirs
 	search   *txns.Search
 	txns     *TransactionJudge
 	partial  partialCounts
@@ -117,7 +117,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 		cl.Runs = crash.Runs(cl, in.Lines.Others[cl])
 		cl.FindDiskLosses()
 		cl.AddGonePartitions(opt.Gone)
-		findings.FindEmptyDisks(in, cl)
+		inspect.FindEmptyDisks(in, cl)
 	}
 	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes
 	inc.ensemble = in.ZooKeeper

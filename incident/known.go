@@ -1,9 +1,9 @@
 package incident
 
 import (
-	"kafsck/incident/internal/history"
-	"kafsck/incident/internal/known"
-	"kafsck/incident/internal/model"
+	"kafsck/incident/history"
+	"kafsck/incident/known"
+	"kafsck/incident/model"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 )

@@ -1,16 +1,16 @@
 package incident
 
 import (
-	"kafsck/incident/internal/findings"
-	"kafsck/incident/internal/loss"
-	"kafsck/incident/internal/model"
+	"kafsck/incident/inspect"
+	"kafsck/incident/loss"
+	"kafsck/incident/model"
 )
 
 // LaterEvidence is what LaterNotes and LaterFindings are made from, as plain data. It lets a run
 // that is split over several processes reach the conclusions that need all partitions.
 type LaterEvidence struct {
 	Ignored  loss.SavedEvidence
-	Space    []findings.SavedSign
+	Space    []inspect.SavedSign
 	Unserved []model.UnservedDir
 }
 

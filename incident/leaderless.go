@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"kafsck/incident/internal/model"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/copywindow"

@@ -3,8 +3,8 @@ package incident
 import (
 	"slices"
 
-	"kafsck/incident/internal/missed"
-	"kafsck/incident/internal/model"
+	"kafsck/incident/missed"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"

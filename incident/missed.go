@@ -1,12 +1,12 @@
 package incident
 
 import (
-	"kafsck/incident/internal/missed"
-	"kafsck/incident/internal/model"
+	"kafsck/incident/missed"
+	"kafsck/incident/model"
 )
 
 // Missed describes what a replica keeps because it never got a tombstone or a transaction marker. It is defined as
-// [kafsck/incident/internal/model.Missed].
+// [kafsck/incident/model.Missed].
 type Missed = model.Missed
 
 // MissedEffect says what consumers meet if such a replica leads.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/incident/internal/model"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )

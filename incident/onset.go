@@ -1,6 +1,6 @@
 package incident
 
-import "kafsck/incident/internal/model"
+import "kafsck/incident/model"
 
 // Onset is when the newest fault of some inputs began.
 type Onset = model.Onset

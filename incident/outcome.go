@@ -4,8 +4,8 @@ import (
 	"context"
 	"iter"
 
-	"kafsck/incident/internal/reader"
-	"kafsck/incident/internal/txns"
+	"kafsck/incident/reader"
+	"kafsck/incident/txns"
 	"kafsck/replica"
 )
 

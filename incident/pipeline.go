@@ -6,18 +6,18 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/incident/internal/asked"
-	"kafsck/incident/internal/compare"
-	"kafsck/incident/internal/crash"
-	"kafsck/incident/internal/findings"
-	"kafsck/incident/internal/known"
-	"kafsck/incident/internal/loss"
-	"kafsck/incident/internal/missed"
-	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/predict"
-	"kafsck/incident/internal/reader"
-	"kafsck/incident/internal/rejoin"
-	"kafsck/incident/internal/topics"
+	"kafsck/incident/asked"
+	"kafsck/incident/compare"
+	"kafsck/incident/crash"
+	"kafsck/incident/inspect"
+	"kafsck/incident/known"
+	"kafsck/incident/loss"
+	"kafsck/incident/missed"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
+	"kafsck/incident/reader"
+	"kafsck/incident/rejoin"
+	"kafsck/incident/topics"
 	"kafsck/internal/base/overlap"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
@@ -50,7 +50,7 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 	in, opt := inc.inputs(), &inc.opt
 	p = reader.Read(ctx, in, g, tap)
 	if opt.Files {
-		findings.CheckUnreadable(ctx, in, p)
+		inspect.CheckUnreadable(ctx, in, p)
 	}
 	compare.Prepare(ctx, in, p)
 	if opt.FilesOnly {
@@ -75,11 +75,11 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	if !ready {
 		return
 	}
-	findings.ListRemote(ctx, in, source, p)
-	findings.CheckCopies(ctx, in, p)
+	inspect.ListRemote(ctx, in, source, p)
+	inspect.CheckCopies(ctx, in, p)
 	inc.unserved.Add(p.Unserved)
 	if opt.Compare && !opt.FilesOnly {
-		findings.FindRemains(p)
+		inspect.FindRemains(p)
 	}
 	if opt.Transactions {
 		p.Findings = append(p.Findings, inc.txns.Findings(ctx, p)...)
@@ -87,8 +87,8 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		inc.txns.Findings(ctx, p)
 	}
 	if opt.Files {
-		findings.CheckRemoteLineage(in, p)
-		findings.ReportExpiries(p, predict.ExpiringCopies(ctx, in, p))
+		inspect.CheckRemoteLineage(in, p)
+		inspect.ReportExpiries(p, predict.ExpiringCopies(ctx, in, p))
 		inc.space.Add(p)
 	}
 	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil {
@@ -103,8 +103,8 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		p.MinISR, _ = model.MinISR(p.Config().OnBroker(last.Leader), opt.MinISR, opt.MinISRSource)
 	}
 	p.FailedOver = model.HasFailedOver(opt, p)
-	findings.CheckRefusedSequences(in, p)
-	findings.CheckJournal(p)
+	inspect.CheckRefusedSequences(in, p)
+	inspect.CheckJournal(p)
 	compare.MissingDetail(in, p, &losses.Estimates)
 	known.Rest(opt.Known, p)
 	missed.Report(p)
@@ -116,8 +116,8 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 	inc.judgeProducers(ctx, p)
 	if opt.Tell {
-		findings.ReportComparison(p)
-		findings.ReportMissed(p)
+		inspect.ReportComparison(p)
+		inspect.ReportMissed(p)
 	}
 	asked.Report(opt, p)
 	loss.NoteAtRisk(p)
@@ -179,7 +179,7 @@ func (inc *Incident) reportTruncated(p *Partition, losses *loss.Finder) error {
 		if err != nil {
 			return err
 		}
-		findings.ReportTruncated(p, c, known.Without(inc.opt.Known, p, list))
+		inspect.ReportTruncated(p, c, known.Without(inc.opt.Known, p, list))
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func (inc *Incident) finish(p *Partition) {
 	for _, d := range p.Dirs {
 		p.Errors = append(p.Errors, logdir.BadSectors(d.Dir.AllFiles())...)
 	}
-	findings.BlameBadSectors(p.Findings, p.Errors)
+	inspect.BlameBadSectors(p.Findings, p.Errors)
 	p.Errors = unreported(p.Errors, inc.Case.Errors)
 }
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/incident/internal/known"
-	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/txns"
+	"kafsck/incident/known"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 )
 
 // PartialCount counts the committed transactions that a loss has left visible only in part.

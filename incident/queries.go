@@ -6,12 +6,12 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident/internal/findings"
-	"kafsck/incident/internal/history"
-	"kafsck/incident/internal/predict"
-	"kafsck/incident/internal/quorum"
-	"kafsck/incident/internal/reader"
-	"kafsck/incident/internal/txns"
+	"kafsck/incident/history"
+	"kafsck/incident/inspect"
+	"kafsck/incident/predict"
+	"kafsck/incident/quorum"
+	"kafsck/incident/reader"
+	"kafsck/incident/txns"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/logdir"
 )
@@ -69,7 +69,7 @@ func (inc *Incident) RatesInForce() *RatesInForce { return predict.ThrottleRates
 
 // MissingPartitions names assigned partitions that had records and have no directory among the inputs.
 func (inc *Incident) MissingPartitions() []logdir.PathError {
-	return findings.MissingPartitions(inc.inputs())
+	return inspect.MissingPartitions(inc.inputs())
 }
 
 // ServerLines returns the server log lines about a partition, in order.
@@ -101,15 +101,15 @@ func (inc *Incident) Findings() (out []finding.Finding) {
 	for _, x := range inc.FullDisks() {
 		out = append(out, x.Finding())
 	}
-	out = append(out, findings.FailedStarts(in, out)...)
-	out = append(out, findings.CheckInputs(in)...)
+	out = append(out, inspect.FailedStarts(in, out)...)
+	out = append(out, inspect.CheckInputs(in)...)
 	inc.Errors = append(inc.Errors, in.Errors...)
-	findings.BlameBadSectors(out, slices.Concat(inc.Case.Errors, inc.Errors))
+	inspect.BlameBadSectors(out, slices.Concat(inc.Case.Errors, inc.Errors))
 	return out
 }
 
 // FullDisks lists the log directories that have run out of space.
-func (inc *Incident) FullDisks() []check.FullDisk { return findings.FullDisks(inc.inputs()) }
+func (inc *Incident) FullDisks() []check.FullDisk { return inspect.FullDisks(inc.inputs()) }
 
 // VerifyAcks moves acks files that do not describe these logs to Errors. Call it before Partitions.
 func (inc *Incident) VerifyAcks(ctx context.Context) {

@@ -3,8 +3,8 @@ package incident
 import (
 	"kafsck/batch"
 	"kafsck/broker"
-	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/quorum"
+	"kafsck/incident/model"
+	"kafsck/incident/quorum"
 )
 
 // These types describe a KRaft quorum and its repair.

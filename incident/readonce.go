@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/reader"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )

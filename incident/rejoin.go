@@ -3,9 +3,9 @@ package incident
 import (
 	"context"
 
-	"kafsck/incident/internal/findings"
-	"kafsck/incident/internal/model"
-	"kafsck/incident/internal/rejoin"
+	"kafsck/incident/inspect"
+	"kafsck/incident/model"
+	"kafsck/incident/rejoin"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -57,4 +57,4 @@ func LastStart(ctx context.Context, cl *Cluster, b *logdir.Broker) KeptEnds {
 }
 
 // HasOtherDisks reports whether a broker has registered log directories that are not among the inputs.
-func HasOtherDisks(cl *Cluster, b *logdir.Broker) bool { return len(findings.OtherDisks(cl, b)) > 0 }
+func HasOtherDisks(cl *Cluster, b *logdir.Broker) bool { return len(inspect.OtherDisks(cl, b)) > 0 }

@@ -2,7 +2,7 @@ package incident
 
 import (
 	"kafsck/epoch"
-	"kafsck/incident/internal/model"
+	"kafsck/incident/model"
 	"kafsck/replica"
 )
 

@@ -1,8 +1,8 @@
 package incident
 
 import (
-	"kafsck/incident/internal/history"
-	"kafsck/incident/internal/model"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/replica"
 )
 

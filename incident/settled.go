@@ -1,6 +1,6 @@
 package incident
 
-import "kafsck/incident/internal/model"
+import "kafsck/incident/model"
 
 // The values of Crash.SettledBy that rest on a setting of the topic.
 const (

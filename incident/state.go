@@ -2,7 +2,7 @@ package incident
 
 import (
 	"kafsck/broker"
-	"kafsck/incident/internal/model"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 )
 

@@ -3,8 +3,8 @@ package incident
 import (
 	"context"
 
-	"kafsck/incident/internal/topics"
-	"kafsck/incident/internal/txns"
+	"kafsck/incident/topics"
+	"kafsck/incident/txns"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/replica"
 )

@@ -1,6 +1,6 @@
 package incident
 
-import "kafsck/incident/internal/model"
+import "kafsck/incident/model"
 
 // UnreadDir is what a quick run skipped in one copy of the metadata log.
 type UnreadDir = model.UnreadDir

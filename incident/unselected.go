@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 
-	"kafsck/incident/internal/findings"
+	"kafsck/incident/inspect"
 )
 
 // UnselectedLogs reads the ends of the partitions that Options.Match leaves out, without comparing their replicas. It is
@@ -27,7 +27,7 @@ func (inc *Incident) UnselectedLogs(ctx context.Context) iter.Seq[*Partition] {
 func (inc *Incident) OtherDisks() (count int) {
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
-			count += len(findings.OtherDisks(cl, b))
+			count += len(inspect.OtherDisks(cl, b))
 		}
 	}
 	return count

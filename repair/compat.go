@@ -6,21 +6,21 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/repair/internal/actions"
-	"kafsck/repair/internal/assemble"
-	"kafsck/repair/internal/carve"
-	"kafsck/repair/internal/epochfile"
-	"kafsck/repair/internal/plan"
-	"kafsck/repair/internal/salvage"
+	"kafsck/repair/actions"
+	"kafsck/repair/assemble"
+	"kafsck/repair/carve"
+	"kafsck/repair/epochfile"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 )
 
-// Plan lists the actions of a repair. It is defined as [kafsck/repair/internal/plan.Plan].
+// Plan lists the actions of a repair. It is defined as [kafsck/repair/plan.Plan].
 type Plan = plan.Plan
 
-// Action is one repair, with its reason and its edits. It is defined as [kafsck/repair/internal/plan.Action].
+// Action is one repair, with its reason and its edits. It is defined as [kafsck/repair/plan.Action].
 type Action = plan.Action
 
-// Edit is the change of one file. It is defined as [kafsck/repair/internal/plan.Edit].
+// Edit is the change of one file. It is defined as [kafsck/repair/plan.Edit].
 type Edit = plan.Edit
 
 type (

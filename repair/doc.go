@@ -12,7 +12,7 @@
 // Batches are copied whole and unchanged or not at all. An action that drops records, or rests on a
 // choice, runs only after [Plan.Confirm]. [Plan.Encode] and [Decode] store and load a plan.
 //
-// The types are aliases. Most have their fields and methods in [kafsck/repair/internal/plan], which
-// "go doc kafsck/repair/internal/plan Plan" shows. The planners are beside it, in the order above:
+// The types are aliases. Most have their fields and methods in [kafsck/repair/plan], which
+// "go doc kafsck/repair/plan Plan" shows. The planners are beside it, in the order above:
 // actions, salvage, carve, epochfile, adopt and rebuild. Package assemble has what they share.
 package repair

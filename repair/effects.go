@@ -1,9 +1,9 @@
 package repair
 
-import "kafsck/repair/internal/plan"
+import "kafsck/repair/plan"
 
 // Effect is what an action changes for the broker or its clients, apart from lost records. It is defined as
-// [kafsck/repair/internal/plan.Effect].
+// [kafsck/repair/plan.Effect].
 type Effect = plan.Effect
 
 // EffectKind says which effect that is.

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/repair/internal/epochfile"
+	"kafsck/repair/epochfile"
 )
 
 // NoRemoteEpochs is the error of PlanEpochs for a tiered log whose remote epochs no input has.

@@ -1,14 +1,14 @@
 package repair
 
 import (
-	"kafsck/repair/internal/actions"
-	"kafsck/repair/internal/plan"
+	"kafsck/repair/actions"
+	"kafsck/repair/plan"
 )
 
-// Leaders gives a plan the batches of the running leaders. It is defined as [kafsck/repair/internal/actions.Leaders].
+// Leaders gives a plan the batches of the running leaders. It is defined as [kafsck/repair/actions.Leaders].
 type Leaders = actions.Leaders
 
-// Unpatched is a log that those batches cannot repair. It is defined as [kafsck/repair/internal/plan.Unpatched].
+// Unpatched is a log that those batches cannot repair. It is defined as [kafsck/repair/plan.Unpatched].
 type Unpatched = plan.Unpatched
 
 // LeaderDamaged is the cause after which fetching the entire log would not help either.

@@ -2,7 +2,7 @@ package repair
 
 import (
 	"kafsck/incident"
-	"kafsck/repair/internal/assemble"
+	"kafsck/repair/assemble"
 )
 
 // ProvesLogStart reports whether the other files prove the log start of a copy whose log-start-offset-checkpoint is

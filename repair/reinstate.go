@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"kafsck/incident"
-	"kafsck/repair/internal/adopt"
-	"kafsck/repair/internal/plan"
-	"kafsck/repair/internal/rebuild"
-	"kafsck/repair/internal/reinstate"
+	"kafsck/repair/adopt"
+	"kafsck/repair/plan"
+	"kafsck/repair/rebuild"
+	"kafsck/repair/reinstate"
 )
 
 // The types of the plans that adopt old topics or rebuild the cluster metadata.

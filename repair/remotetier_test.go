@@ -17,8 +17,8 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/plantest"
 	"kafsck/repair"
-	"kafsck/repair/internal/plan"
-	"kafsck/repair/internal/reinstate"
+	"kafsck/repair/plan"
+	"kafsck/repair/reinstate"
 )
 
 // remoteStarts has the log start of each tiered topic of the recording topic-kinds. Epoch 2 begins at offset 90.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/files/bundle"
-	"kafsck/replica/internal/anomaly"
+	"kafsck/replica/anomaly"
 )
 
 // HasFlaws reports whether any block has a flaw.

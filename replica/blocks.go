@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"kafsck/internal/base/threshold"
-	"kafsck/replica/internal/blocktable"
-	"kafsck/replica/internal/walk"
+	"kafsck/replica/blocktable"
+	"kafsck/replica/walk"
 )
 
 // worthKeeping is the minimum number of blocks for which readBlocks caches what it read.

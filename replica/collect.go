@@ -13,7 +13,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/threshold"
 	"kafsck/internal/files/bundle"
-	"kafsck/replica/internal/producers"
+	"kafsck/replica/producers"
 )
 
 // Collector writes logs to a bundle.

@@ -1,11 +1,11 @@
 package replica
 
 import (
-	"kafsck/replica/internal/anomaly"
-	"kafsck/replica/internal/block"
-	"kafsck/replica/internal/headers"
-	"kafsck/replica/internal/producers"
-	"kafsck/replica/internal/transactions"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
+	"kafsck/replica/headers"
+	"kafsck/replica/producers"
+	"kafsck/replica/transactions"
 	"kafsck/segment"
 )
 

@@ -10,7 +10,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
-	"kafsck/replica/internal/block"
+	"kafsck/replica/block"
 )
 
 // This file translates between this package's types and those of the bundle format.

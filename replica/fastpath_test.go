@@ -17,7 +17,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
-	"kafsck/replica/internal/walk"
+	"kafsck/replica/walk"
 )
 
 // facts reads a log, with or without the fast path, and returns all

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kafsck/replica/internal/walk"
+	"kafsck/replica/walk"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
-	"kafsck/replica/internal/block"
-	"kafsck/replica/internal/readfile"
-	"kafsck/replica/internal/watch"
+	"kafsck/replica/block"
+	"kafsck/replica/readfile"
+	"kafsck/replica/watch"
 	"kafsck/segment"
 )
 

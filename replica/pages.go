@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"kafsck/internal/files/bundle"
-	"kafsck/replica/internal/anomaly"
-	"kafsck/replica/internal/headers"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/headers"
 )
 
 // page is a range of offsets for which a bundle stores the batch headers, and perhaps the records.

@@ -8,13 +8,13 @@ import (
 	"slices"
 
 	"kafsck/internal/base/budget"
-	"kafsck/replica/internal/headers"
-	"kafsck/replica/internal/indexes"
-	"kafsck/replica/internal/producers"
-	"kafsck/replica/internal/records"
-	"kafsck/replica/internal/transactions"
-	"kafsck/replica/internal/walk"
-	"kafsck/replica/internal/watch"
+	"kafsck/replica/headers"
+	"kafsck/replica/indexes"
+	"kafsck/replica/producers"
+	"kafsck/replica/records"
+	"kafsck/replica/transactions"
+	"kafsck/replica/walk"
+	"kafsck/replica/watch"
 )
 
 // fewProducers is the largest producer state that Options.DropProducers keeps.

@@ -8,8 +8,8 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
-	"kafsck/replica/internal/probe"
-	"kafsck/replica/internal/readfile"
+	"kafsck/replica/probe"
+	"kafsck/replica/readfile"
 	"kafsck/segment"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/files/rofs"
-	"kafsck/replica/internal/readfile"
+	"kafsck/replica/readfile"
 	"kafsck/segment"
 )
 

@@ -12,8 +12,8 @@ import (
 	"kafsck/internal/base/budget"
 	"kafsck/internal/logs/epochentries"
 	"kafsck/logdir"
-	"kafsck/replica/internal/blocktable"
-	"kafsck/replica/internal/headers"
+	"kafsck/replica/blocktable"
+	"kafsck/replica/headers"
 	"kafsck/segment"
 )
 

@@ -7,7 +7,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
-	"kafsck/replica/internal/walk"
+	"kafsck/replica/walk"
 	"kafsck/segment"
 )
 

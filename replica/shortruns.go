@@ -1,6 +1,6 @@
 package replica
 
-import "kafsck/replica/internal/headers"
+import "kafsck/replica/headers"
 
 // Run is a sequence of consecutive batches with the same leader epoch. It is so short that a flipped bit could
 // explain it, because no CRC covers the epoch. A batch whose epoch was corrected counts with the corrected value.

@@ -8,8 +8,8 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logseek"
-	"kafsck/replica/internal/probe"
-	"kafsck/replica/internal/walk"
+	"kafsck/replica/probe"
+	"kafsck/replica/walk"
 )
 
 // SaveRange writes the detail of one range of offsets to a supplementary bundle. It reads only that range and the

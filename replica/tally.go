@@ -7,10 +7,10 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/producerids"
-	"kafsck/replica/internal/block"
-	"kafsck/replica/internal/blocktable"
-	"kafsck/replica/internal/headers"
-	"kafsck/replica/internal/walk"
+	"kafsck/replica/block"
+	"kafsck/replica/blocktable"
+	"kafsck/replica/headers"
+	"kafsck/replica/walk"
 	"kafsck/segment"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"kafsck/internal/files/bundle"
-	"kafsck/replica/internal/transactions"
-	"kafsck/replica/internal/walk"
-	"kafsck/replica/internal/watch"
+	"kafsck/replica/transactions"
+	"kafsck/replica/walk"
+	"kafsck/replica/watch"
 )
 
 // FirstUnstableOffset returns the first offset of the oldest open transaction, but at least the log start offset

@@ -7,9 +7,9 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
-	"kafsck/replica/internal/block"
-	"kafsck/replica/internal/probe"
-	"kafsck/replica/internal/walk"
+	"kafsck/replica/block"
+	"kafsck/replica/probe"
+	"kafsck/replica/walk"
 )
 
 // UnreadRange is a part of one segment's .log that a quick read skipped.

@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
-	"kafsck/replica/internal/readfile"
+	"kafsck/replica/readfile"
 	"kafsck/segment"
 )
 

@@ -1,6 +1,6 @@
 package replica
 
-import "kafsck/replica/internal/anomaly"
+import "kafsck/replica/anomaly"
 
 // ListedAnomalies is how many anomalies of one kind are certain to be in Anomalies.Kept. Later ones may only be counted.
 const ListedAnomalies = anomaly.MaxKept - 1

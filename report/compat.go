@@ -17,15 +17,15 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
-	"kafsck/report/internal/clients"
-	"kafsck/report/internal/diagnosis"
-	"kafsck/report/internal/dumptext"
-	"kafsck/report/internal/election"
-	"kafsck/report/internal/history"
-	"kafsck/report/internal/inventory"
-	"kafsck/report/internal/page"
-	"kafsck/report/internal/recovery"
-	"kafsck/report/internal/restart"
+	"kafsck/report/clients"
+	"kafsck/report/diagnosis"
+	"kafsck/report/dumptext"
+	"kafsck/report/election"
+	"kafsck/report/inventory"
+	"kafsck/report/page"
+	"kafsck/report/repairs"
+	"kafsck/report/restart"
+	"kafsck/report/timeline"
 )
 
 // Escape makes text safe for a terminal: see visible.Escape.
@@ -67,8 +67,8 @@ func LostRecords(p *incident.PartitionHistory) bool {
 }
 
 type (
-	Applied           = recovery.Applied
-	Carving           = recovery.Carving
+	Applied           = repairs.Applied
+	Carving           = repairs.Carving
 	Catchups          = restart.Catchups
 	Check             = diagnosis.Check
 	Decoded           = dumptext.Decoded
@@ -90,7 +90,7 @@ type (
 	ExportedRange     = inventory.ExportedRange
 	Finished          = clients.Finished
 	Groups            = clients.Groups
-	History           = history.History
+	History           = timeline.History
 	InputFile         = inventory.InputFile
 	Kafka             = dumptext.Kafka
 	KafkaDecoder      = dumptext.KafkaDecoder
@@ -102,15 +102,15 @@ type (
 	Losses            = diagnosis.Losses
 	OtherGrades       = inventory.OtherGrades
 	Paths             = page.Paths
-	PlanForks         = recovery.PlanForks
-	RepairPlan        = recovery.RepairPlan
-	RepairedEpochs    = recovery.RepairedEpochs
+	PlanForks         = repairs.PlanForks
+	RepairPlan        = repairs.RepairPlan
+	RepairedEpochs    = repairs.RepairedEpochs
 	RepairedFile      = page.RepairedFile
-	Salvage           = recovery.Salvage
+	Salvage           = repairs.Salvage
 	Scope             = page.Scope
 	Starts            = restart.Starts
 	ThrottleCommand   = throttle.Command
-	Timeline          = history.Timeline
+	Timeline          = timeline.Timeline
 	Triage            = diagnosis.Triage
 	Txns              = clients.Txns
 	ValueFormat       = dumptext.ValueFormat

@@ -1,6 +1,6 @@
 package report
 
-import "kafsck/report/internal/document"
+import "kafsck/report/document"
 
 // Document collects an incident report and writes it as HTML or Markdown.
 type Document = document.Document

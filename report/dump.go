@@ -4,7 +4,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/logdir"
-	"kafsck/report/internal/dumptext"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/incident"
-	"kafsck/report/internal/dumptext"
+	"kafsck/report/dumptext"
 )
 
 // What Kafka does about a file that it refuses is said of every kind of text file that

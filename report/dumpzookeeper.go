@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/internal/formats/zookeeper"
-	"kafsck/report/internal/dumptext"
+	"kafsck/report/dumptext"
 )
 
 type (

@@ -3,7 +3,7 @@ package report
 import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/verdict"
-	"kafsck/report/internal/inventory"
+	"kafsck/report/inventory"
 )
 
 type exportedLine struct {

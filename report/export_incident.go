@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/internal/formats/receipt"
-	"kafsck/report/internal/inventory"
+	"kafsck/report/inventory"
 )
 
 type lostPartitionLine struct {

@@ -6,7 +6,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internaltopic"
-	"kafsck/report/internal/clients"
+	"kafsck/report/clients"
 )
 
 type offsetsSourceLine struct {

@@ -7,7 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
-	"kafsck/report/internal/history"
+	"kafsck/report/timeline"
 )
 
 type metadataCopyLine struct {
@@ -231,7 +231,7 @@ func (j *JSON) BrokerHistories(h *incident.History) {
 	for _, b := range h.Brokers {
 		l := brokerHistoryLine{Type: "broker-history", Cluster: text(h.Cluster.ID), Broker: b.ID, Registered: b.Registered, Unregistered: b.Unregistered, Fenced: b.Fenced, Unfenced: b.Unfenced,
 			ControlledShutdowns: b.ControlledStops, FencedMs: b.FencedMs, LeadershipsGained: b.LeaderGained, LeadershipsLost: b.LeaderLost, UncleanlyElected: b.UncleanlyElected,
-			LeftISR: b.LeftISR, JoinedISR: b.JoinedISR, State: history.BrokerState(b)}
+			LeftISR: b.LeftISR, JoinedISR: b.JoinedISR, State: timeline.BrokerState(b)}
 		if b.Known {
 			l.BrokerEpoch = &b.Last.BrokerEpoch
 		}

@@ -4,7 +4,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
-	"kafsck/report/internal/diagnosis"
+	"kafsck/report/diagnosis"
 )
 
 // The types below are the lines of the JSON output, with their fields in output order. A pointer is null if the value

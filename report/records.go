@@ -4,7 +4,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/formats/recordjson"
-	"kafsck/report/internal/dumptext"
+	"kafsck/report/dumptext"
 )
 
 // Record writes the line of a record in a file. ValueRedacted replaces keys and values with sizes and hashes, and

@@ -1,9 +1,9 @@
 package report
 
-import "kafsck/report/internal/recovery"
+import "kafsck/report/repairs"
 
 // These types print the text for an adoption that cannot be planned yet.
 type (
-	AdoptionSteps = recovery.AdoptionSteps
-	Replan        = recovery.Replan
+	AdoptionSteps = repairs.AdoptionSteps
+	Replan        = repairs.Replan
 )

@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/internal/answer/jsonline"
-	"kafsck/report/internal/dumptext"
+	"kafsck/report/dumptext"
 )
 
 // MatchText formats the records that grep has found.

@@ -4,7 +4,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
-	"kafsck/report/internal/page"
+	"kafsck/report/page"
 )
 
 type stepLine struct {

@@ -6,7 +6,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/manifest"
-	"kafsck/report/internal/page"
+	"kafsck/report/page"
 )
 
 type summaryLine struct {

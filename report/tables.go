@@ -3,7 +3,7 @@ package report
 import (
 	"io"
 
-	"kafsck/report/internal/diagnosis"
+	"kafsck/report/diagnosis"
 )
 
 type (

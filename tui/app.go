@@ -9,10 +9,10 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/files"
-	"kafsck/tui/internal/overview"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/files"
+	"kafsck/tui/overview"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // app is the root model. It owns size, focus and routing, and knows nothing about the content of the screens.

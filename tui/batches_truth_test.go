@@ -14,9 +14,9 @@ import (
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
-	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/files"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/batches"
+	"kafsck/tui/files"
+	"kafsck/tui/ui"
 )
 
 // liveCopy is a judged partition and the live copy of a broker.

@@ -20,9 +20,9 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
-	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/files"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/batches"
+	"kafsck/tui/files"
+	"kafsck/tui/ui"
 )
 
 // countedFS counts what is read of .log files, and the longest read.

@@ -11,8 +11,8 @@ import (
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/releases"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // globalCommands returns the commands that work on every screen.

@@ -1,6 +1,6 @@
 package tui
 
-import "kafsck/tui/internal/state"
+import "kafsck/tui/state"
 
 // Source is the opened inputs: an incident, its findings outside partitions, and how to close it.
 type Source = state.Source

@@ -13,7 +13,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // maxCopy limits the size of copied text. Terminals reject more (xterm and hterm stop at 100,000 characters of base64),

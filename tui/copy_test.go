@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unicode"
 
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // TestVisibleJSON: what is copied or saved as JSON hides nothing, and means the same.

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // maxSteps limits a move by rows, because a long list is read as the cursor passes through it.

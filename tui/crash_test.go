@@ -9,7 +9,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // TestCrashGivesTheTerminalBack: a panic in a work, in Update or in View of the real

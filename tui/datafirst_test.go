@@ -9,7 +9,7 @@ import (
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 func TestVerdictTakesFourRowsIfTheTopicsNeedTheRest(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/visible"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // entry is an open screen. It is also the ui.Control that the screen receives.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 func TestCountsMoveAsInLess(t *testing.T) {

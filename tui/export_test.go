@@ -9,9 +9,9 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/steps"
 	"kafsck/logdir"
-	"kafsck/tui/internal/overview"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/overview"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // opened returns the browser as the verb opens it, once everything is analysed.

@@ -8,8 +8,8 @@ import (
 
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/batches"
+	"kafsck/tui/ui"
 )
 
 // TestWhereOnTables: the heads of the columns are the names, a mistake is told while one types,

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // onLog opens a log of broker 1 after the unclean election. In unclean-demo-0, offset 99+N has the value onlyleader-N.

@@ -6,9 +6,9 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/logmap"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/logmap"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // filterHelp explains what can be typed after "/".

@@ -6,9 +6,9 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"kafsck/internal/base/lists"
-	"kafsck/tui/internal/recordlist"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/recordlist"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // keys handles keyboard input. Characters that arrive together count as separate keys, unless they were pasted.

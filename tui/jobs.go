@@ -6,7 +6,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // job is a running task.

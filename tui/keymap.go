@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"kafsck/internal/base/lists"
-	"kafsck/tui/internal/files"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/files"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // The intents that the root handles itself.

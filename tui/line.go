@@ -7,7 +7,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // lineKind is what a line of input is for.

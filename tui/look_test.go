@@ -11,7 +11,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // seesRow fails unless a row of the screen matches a regular expression.

@@ -14,7 +14,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/tui/internal/state"
+	"kafsck/tui/state"
 )
 
 // manySource is an opened case of n partitions without any files: what the root and the

@@ -7,7 +7,7 @@ import (
 	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // overlay is text shown on top of a screen. Any key that does not scroll closes it.

@@ -14,7 +14,7 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // The right answers of a recording, as far as these tests look at them: the shapes of

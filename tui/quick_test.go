@@ -9,7 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/state"
+	"kafsck/tui/state"
 )
 
 // The quick verdict comes first and states its scope. The verification then finds damage in the

@@ -23,7 +23,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // randomFor is how long TestRandomProgram types: KAFSCK_RANDOM_KEYS=60s, as .ci/full has it.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 func TestEscapeGoesBackOneStepAndKeepsThePosition(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/batches"
+	"kafsck/tui/ui"
 )
 
 // selectedOffset returns the offset of the record under the cursor.

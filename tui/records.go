@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/tui/internal/recordlist"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/recordlist"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // scope returns the topic or partition of the nearest screen that has one.

@@ -9,8 +9,8 @@ import (
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
-	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/batches"
+	"kafsck/tui/ui"
 )
 
 // TestHostileBytes: whatever is in keys, values and headers, nothing of it drives the

@@ -15,7 +15,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // list is a small screen for tests of the root: a table and a work on demand.

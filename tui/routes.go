@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/tui/internal/analysis"
-	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/compare"
-	"kafsck/tui/internal/files"
-	"kafsck/tui/internal/overview"
-	"kafsck/tui/internal/recordlist"
-	"kafsck/tui/internal/state"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/analysis"
+	"kafsck/tui/batches"
+	"kafsck/tui/compare"
+	"kafsck/tui/files"
+	"kafsck/tui/overview"
+	"kafsck/tui/recordlist"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
 // namedScreen is a screen with the command that opens it.

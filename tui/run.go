@@ -15,7 +15,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/base/quietterm"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // Options say what to browse, and on which terminal.

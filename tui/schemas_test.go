@@ -5,7 +5,7 @@ import (
 
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/batches"
+	"kafsck/tui/batches"
 )
 
 func TestSchemaValues(t *testing.T) {

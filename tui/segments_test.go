@@ -7,8 +7,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/testing/logtest"
-	"kafsck/tui/internal/files"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/files"
+	"kafsck/tui/ui"
 )
 
 // TestFindingsLeadToBytes: a finding with a position opens the bytes it is about, one of

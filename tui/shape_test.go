@@ -12,7 +12,7 @@ import (
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 func (s *sim) matches(expression string) *sim {

@@ -13,7 +13,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // sim drives the root without a terminal: messages in, views out. Works run to their

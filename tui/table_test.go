@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 func shown(t *ui.Table) []int {

@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/ui"
+	"kafsck/tui/ui"
 )
 
 // The smallest usable screen, in cells.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cmd/kafsck-restore/internal/lostfile"
-	"kafsck/cmd/kafsck-restore/internal/match"
+	"kafsck/cmd/kafsck-restore/lostfile"
+	"kafsck/cmd/kafsck-restore/match"
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"

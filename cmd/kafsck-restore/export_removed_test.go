@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/internal/testing/fixture"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/batch"
-	"kafsck/cmd/kafsck-restore/internal/lostfile"
-	"kafsck/cmd/kafsck-restore/internal/match"
+	"kafsck/cmd/kafsck-restore/lostfile"
+	"kafsck/cmd/kafsck-restore/match"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/testing/fixture"

@@ -5,7 +5,7 @@ package main
 import (
 	"os"
 
-	"kafsck/cmd/kafsck-restore/internal/command"
+	"kafsck/cmd/kafsck-restore/command"
 )
 
 func main() {

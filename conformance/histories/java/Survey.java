@@ -86,7 +86,7 @@ final class Survey {
         return p;
     }
 
-    /** Asks as readLeader and addEpoch in cmd/kafsck-restore/internal/cluster do. */
+    /** Asks as readLeader and addEpoch in cmd/kafsck-restore/cluster do. */
     private Map<String, Object> log(Replica leader, int current) {
         if (leader == null || leader.partition == null) {
             throw Errors.NOT_LEADER_OR_FOLLOWER.exception();

@@ -1,6 +1,6 @@
 // Package knownfile reads the files of --known: receipts of kafsck-restore, and the JSON output of
 // an earlier kafsck loss or verdict. It only states what the files list. Package
-// incident/internal/known matches that with the losses that the current run finds.
+// incident/known matches that with the losses that the current run finds.
 package knownfile
 
 import (

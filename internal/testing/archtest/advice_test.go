@@ -25,10 +25,10 @@ var mayMentionStarts = map[string]string{
 	"check":                  "the remedies of findings, which the runbook shows as manual steps",
 	"incident/internal":      "the same",
 	"repair":                 "why a plan or its application is refused while a broker runs",
-	"cli/internal/usage":     "the remedies of a full disk",
+	"cli/usage":              "the remedies of a full disk",
 	"cmd/kafsck-restore":     "why a restore is refused",
 	"internal/files/outfile": "another kafsck process, not a broker",
-	"cli/internal/explain":   "the reference",
+	"cli/explain":            "the reference",
 }
 
 // adviceIn returns the strings of a file that do the runbook's job.

@@ -86,7 +86,7 @@ func TestTableIsHeldDown(t *testing.T) {
 
 func TestDeepestFolderDecides(t *testing.T) {
 	r := rules{Folders: []folder{{"repair/apply", nil}, {"repair", nil}}}
-	for name, want := range map[string]string{"repair": "repair", "repair/internal/plan": "repair", "repair/apply/internal/x": "repair/apply", "repairs": ""} {
+	for name, want := range map[string]string{"repair": "repair", "repair/plan": "repair", "repair/apply/internal/x": "repair/apply", "repairs": ""} {
 		if got, _ := r.folderOf(name); got.Path != want {
 			t.Errorf("%s is covered by %q, want %q", name, got.Path, want)
 		}

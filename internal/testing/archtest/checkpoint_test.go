@@ -12,29 +12,29 @@ import (
 var mayReadStoredEpochs = map[string][]string{
 	"they judge the file, or correct batch headers by it": {
 		"replica/credible.go", "replica/read.go", "replica/pass.go", "replica/quick.go", "replica/shortruns.go",
-		"incident/internal/compare/checkpoint.go", "incident/internal/compare/epochs.go", "incident/internal/compare/retries.go",
+		"incident/compare/checkpoint.go", "incident/compare/epochs.go", "incident/compare/retries.go",
 		"internal/logs/placement/log.go",
 	},
 	"they judge its first entry for Partition.ExtentOf": {
-		"incident/internal/model/extent.go", "incident/internal/model/lateststart.go", "incident/internal/model/remoteepochs.go",
+		"incident/model/extent.go", "incident/model/lateststart.go", "incident/model/remoteepochs.go",
 	},
 	"they report what the file has": {
-		"check", "incident/internal/findings/partition.go", "incident/internal/findings/remote.go",
-		"incident/internal/model/epochs.go", "incident/internal/model/hotcopy.go", "incident/internal/history/logevents.go",
+		"check", "incident/inspect/partition.go", "incident/inspect/remote.go",
+		"incident/model/epochs.go", "incident/model/hotcopy.go", "incident/history/logevents.go",
 	},
 	"they predict what Kafka does with the file": {
-		"broker", "incident/internal/predict", "incident/internal/model/brokerstate.go", "incident/internal/model/catchup.go",
+		"broker", "incident/predict", "incident/model/brokerstate.go", "incident/model/catchup.go",
 	},
 	"they repair the file, or must fit what Kafka loads from it": {
-		"repair/internal/epochfile", "repair/internal/actions/epochs.go", "repair/internal/rebuild", "repair/internal/salvage/line.go", "repair/apply/verify_rebuilt.go",
-		"internal/logs/splice/proof.go", "cli/internal/prestart/repair_tiered.go",
+		"repair/epochfile", "repair/actions/epochs.go", "repair/rebuild", "repair/salvage/line.go", "repair/apply/verify_rebuilt.go",
+		"internal/logs/splice/proof.go", "cli/prestart/repair_tiered.go",
 	},
-	"they store the file": {"cli/internal/collect", "cli/internal/shard/partition.go"},
+	"they store the file": {"cli/collect", "cli/shard/partition.go"},
 	"they run without a pass over the batches": {
-		"incident/internal/history/partition.go", "incident/internal/model/lostdisks.go", "incident/internal/topics/logstarts.go",
-		"internal/logs/keptend/compare.go", "internal/logs/visibility/placement.go", "tui/internal/logmap/evidence.go",
+		"incident/history/partition.go", "incident/model/lostdisks.go", "incident/topics/logstarts.go",
+		"internal/logs/keptend/compare.go", "internal/logs/visibility/placement.go", "tui/logmap/evidence.go",
 	},
-	"they read that of the metadata log": {"incident/internal/quorum"},
+	"they read that of the metadata log": {"incident/quorum"},
 }
 
 // storedEpochsIn finds the places at which a file reads the stored checkpoint of a log without being listed.

@@ -27,21 +27,21 @@ const proseRemedy = "never read a sentence that kafsck wrote; pass the fact besi
 
 // mayReadProse names the files and folders that are exempt, with the text that they read.
 var mayReadProse = map[string]string{
-	"batch/zstd.go":      "a library's errors",
-	"check/sentences.go": "a client's errors",
-	"cli/root.go":        "a library's errors",
-	"query/compile.go":   "a library's errors",
-	"query/rewrite.go":   "a library's errors",
-	"cmd/kafsck-restore/internal/cluster/client.go": "a library's errors",
-	"serverlog":                             "Kafka's server logs",
-	"check/message.go":                      "the wordings of Kafka's messages",
-	"incident/internal/loss/truncations.go": "Kafka's server logs",
-	"cmd/kafsck-restore/internal/clientconfig/stores.go": "PEM headers",
-	"internal/base/parse/number.go":                      "what the user typed",
-	"internal/files/bundle/format.go":                    "a field of the first bundles, which no longer changes",
-	"cli/help.go":                                        "help texts, to lay them out",
-	"cli/dump_format.go":                                 "help texts, to lay them out",
-	"report/internal/recovery/actions.go":                "the text of a stored plan, to fold equal actions",
+	"batch/zstd.go":                             "a library's errors",
+	"check/sentences.go":                        "a client's errors",
+	"cli/root.go":                               "a library's errors",
+	"query/compile.go":                          "a library's errors",
+	"query/rewrite.go":                          "a library's errors",
+	"cmd/kafsck-restore/cluster/client.go":      "a library's errors",
+	"serverlog":                                 "Kafka's server logs",
+	"check/message.go":                          "the wordings of Kafka's messages",
+	"incident/loss/truncations.go":              "Kafka's server logs",
+	"cmd/kafsck-restore/clientconfig/stores.go": "PEM headers",
+	"internal/base/parse/number.go":             "what the user typed",
+	"internal/files/bundle/format.go":           "a field of the first bundles, which no longer changes",
+	"cli/help.go":                               "help texts, to lay them out",
+	"cli/dump_format.go":                        "help texts, to lay them out",
+	"report/repairs/actions.go":                 "the text of a stored plan, to fold equal actions",
 }
 
 // checkProse finds searches in prose.

@@ -86,7 +86,7 @@ var product = rules{
 	// Remedies says, for some folders, what to do instead of importing them.
 	Remedies: map[string]string{
 		"finding":                "decoders and readers state facts; check, diff, commitment or incident turn them into findings",
-		"internal/files/outfile": "only repair/apply writes log data; a file that the user named is created through cli/internal/console",
+		"internal/files/outfile": "only repair/apply writes log data; a file that the user named is created through cli/console",
 		"internal/testing":       "it is for tests only",
 	},
 
@@ -111,9 +111,9 @@ var product = rules{
 
 	// Exempt names the packages that may use a forbidden one all the same.
 	Exempt: map[string][]string{
-		"net":      {"cmd/kafsck-restore/internal/clientconfig"},
-		"net/http": {"cmd/kafsck-restore/internal/clientconfig"},
-		"os/exec":  {"cli/internal/remote", "cli/internal/recovery", "cli/internal/restorer"},
+		"net":      {"cmd/kafsck-restore/clientconfig"},
+		"net/http": {"cmd/kafsck-restore/clientconfig"},
+		"os/exec":  {"cli/remote", "cli/recovery", "cli/restorer"},
 	},
 
 	// Libraries names each module outside the standard library with the
@@ -122,27 +122,27 @@ var product = rules{
 	Libraries: map[string][]string{
 		"github.com/klauspost/compress":              {"batch", "internal/files/archive", "internal/files/bundle", "internal/files/demodata", "internal/formats/zookeeper", "internal/testing/logtest", "internal/testing/historytest", "internal/testing/fixture"},
 		"github.com/pierrec/lz4/v4":                  {"batch", "internal/formats/readable", "internal/testing/logtest"},
-		"github.com/fxamacker/cbor/v2":               {"cli/internal/shard"},
-		"github.com/twmb/franz-go":                   {"cmd/kafsck-restore/internal/restore", "cmd/kafsck-restore/internal/cluster", "cmd/kafsck-restore/internal/clientconfig"},
-		"github.com/jcmturner/gokrb5/v8":             {"cmd/kafsck-restore/internal/clientconfig"},
-		"github.com/magiconair/properties":           {"cmd/kafsck-restore/internal/clientconfig"},
-		"github.com/pavlo-v-chernykh/keystore-go/v4": {"cmd/kafsck-restore/internal/clientconfig"},
-		"github.com/youmark/pkcs8":                   {"cmd/kafsck-restore/internal/clientconfig"},
-		"software.sslmate.com/src/go-pkcs12":         {"cmd/kafsck-restore/internal/clientconfig"},
+		"github.com/fxamacker/cbor/v2":               {"cli/shard"},
+		"github.com/twmb/franz-go":                   {"cmd/kafsck-restore/restore", "cmd/kafsck-restore/cluster", "cmd/kafsck-restore/clientconfig"},
+		"github.com/jcmturner/gokrb5/v8":             {"cmd/kafsck-restore/clientconfig"},
+		"github.com/magiconair/properties":           {"cmd/kafsck-restore/clientconfig"},
+		"github.com/pavlo-v-chernykh/keystore-go/v4": {"cmd/kafsck-restore/clientconfig"},
+		"github.com/youmark/pkcs8":                   {"cmd/kafsck-restore/clientconfig"},
+		"software.sslmate.com/src/go-pkcs12":         {"cmd/kafsck-restore/clientconfig"},
 		"github.com/segmentio/encoding":              {"export"},
 		"github.com/spf13/cobra":                     {"cli"},
-		"github.com/spf13/pflag":                     {"cmd/kafsck-restore/internal/command", "cli"},
-		"github.com/dustin/go-humanize":              {"internal/files/archive", "internal/base/parse", "check", "incident", "replica", "report/internal/restart", "internal/base/words"},
-		"github.com/charmbracelet":                   {"internal/base/visible", "tui", "tui/internal/ui"},
+		"github.com/spf13/pflag":                     {"cmd/kafsck-restore/command", "cli"},
+		"github.com/dustin/go-humanize":              {"internal/files/archive", "internal/base/parse", "check", "incident", "replica", "report/restart", "internal/base/words"},
+		"github.com/charmbracelet":                   {"internal/base/visible", "tui", "tui/ui"},
 		"github.com/expr-lang/expr":                  {"query"},
 		"github.com/parquet-go/parquet-go":           {"export"},
 		"github.com/mikelolasagasti/xz":              {"internal/files/archive"},
 		"github.com/bufbuild/protocompile":           {"internal/formats/registry"},
 		"google.golang.org/protobuf":                 {"internal/formats/registry"},
 		"google.golang.org/genproto":                 {"internal/formats/registry"},
-		"github.com/zeebo/xxh3":                      {"cmd/kafsck-restore/internal/restore", "cmd/kafsck-restore/internal/match", "diff", "replica", "internal/files/bundle"},
+		"github.com/zeebo/xxh3":                      {"cmd/kafsck-restore/restore", "cmd/kafsck-restore/match", "diff", "replica", "internal/files/bundle"},
 		"golang.org/x/text":                          {"internal/files/textfile"},
-		"golang.org/x/term":                          {"cmd/kafsck-restore/internal/command", "cli/internal/console", "tui"},
+		"golang.org/x/term":                          {"cmd/kafsck-restore/command", "cli/console", "tui"},
 		"golang.org/x/sys":                           {"cli", "logdir", "internal/base/literal", "internal/search", "repair/apply", "internal/files/rofs", "internal/files/outfile"},
 		"github.com/google/go-cmp":                   {"internal/testing"},
 		"github.com/rogpeppe/go-internal":            {"internal/testing/logtest"},

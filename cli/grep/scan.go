@@ -1,0 +1,161 @@
+package grep
+
+import (
+	"context"
+	"iter"
+	"math"
+	"slices"
+
+	"kafsck/cli/dump"
+	"kafsck/internal/search"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// hit is a matching record in one copy.
+type hit = search.Hit[place]
+
+type place struct {
+	copy *logCopy
+	file *dump.LogFile
+}
+
+// records yields the distinct matching records of all logs. The n-th reader takes the n-th copy of every log, so each can
+// work ahead across small partitions.
+func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.Seq2[*log, []*hit] {
+	return func(yield func(*log, []*hit) bool) {
+		most := 0
+		for _, l := range logs {
+			most = max(most, len(l.copies))
+		}
+		readers := make([]*search.Reader, most)
+		for i := range readers {
+			readers[i] = s.Reader(ctx, most)
+			readers[i].SkipQuietBatches()
+			defer readers[i].Close()
+		}
+		if g.opt.Last == 0 {
+			plan(readers, logs)
+		}
+		g.progress = g.app.NewBar("searching", sizeOf(logs...))
+		defer g.progress.Finish()
+		for _, l := range logs {
+			if g.opt.Last > 0 {
+				size := sizeOf(l)
+				g.keepLast(ctx, readers[0], l)
+				g.progress.Add(size - sizeOf(l))
+			}
+			var copies []iter.Seq[*hit]
+			for i, c := range l.copies {
+				copies = append(copies, g.hitsOf(ctx, readers[i], c))
+			}
+			var count dump.RecordCount
+			for same := range search.Merge(copies) {
+				if g.opt.Last > 0 && !slices.ContainsFunc(same, isAmongLast) {
+					continue
+				}
+				if ctx.Err() != nil || !yield(l, same) {
+					return
+				}
+				if count++; count == g.opt.First {
+					break
+				}
+			}
+		}
+	}
+}
+
+// plan gives each reader its files.
+func plan(readers []*search.Reader, logs []*log) {
+	for _, l := range logs {
+		for i, c := range l.copies {
+			for _, f := range c.files {
+				readers[i].Plan(f.File)
+			}
+		}
+	}
+}
+
+// sizeOf returns the bytes that are to be searched.
+func sizeOf(logs ...*log) (bytes int64) {
+	for _, l := range logs {
+		for _, c := range l.copies {
+			for _, f := range c.files {
+				bytes += max(f.Content.Size-f.From, 0)
+			}
+		}
+	}
+	return bytes
+}
+
+func (g *run) hitsOf(ctx context.Context, reader *search.Reader, c *logCopy) iter.Seq[*hit] {
+	return func(yield func(*hit) bool) {
+		for i := range c.files {
+			if ctx.Err() != nil || !g.searchFile(ctx, reader, &hit{In: place{c, &c.files[i]}}, yield) {
+				return
+			}
+		}
+	}
+}
+
+// searchFile yields h for each matching record of its file, and reports whether the caller wants more.
+func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yield func(*hit) bool) bool {
+	file := h.In.file
+	defer g.checkAfterReading(file)
+	defer func() { file.Found = nil }()
+	gaps := search.NewGaps(file.File, func(gap search.Gap) { g.unsearched.Add(file.Heading, gap) })
+	defer gaps.End()
+	for p, err := range reader.Parts(file.File) {
+		if err != nil {
+			if ctx.Err() == nil {
+				g.failed(file.At.File, segment.PlainCause(err))
+			}
+			break
+		}
+		expected := gaps.NextOffset()
+		gaps.Add(p)
+		g.progress.Add(p.Frame.Len)
+		if p.Frame.Kind == segment.Embedded {
+			continue // It is reported as a gap, since its records are not those of this partition.
+		}
+		g.totals.Searched += p.Searched
+		g.untested.Merge(p.Untested)
+		h.In.copy.caveats.Add(p.Caveats)
+		if len(p.Hits) == 0 {
+			continue
+		}
+		h.Fault = p.Fault()
+		highest := highestOrder(reader, p, expected)
+		for _, r := range p.Matches() {
+			h.Record = r
+			h.Order = min(r.Offset, highest)
+			if !yield(h) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// highestOrder limits the order of the hits in a frame whose offsets may be too high, by the offset at which the log
+// goes on. No CRC covers a base offset. expected is the offset after the previous batch.
+func highestOrder(reader *search.Reader, p *search.Part, expected int64) int64 {
+	base := p.Frame.Batch.BaseOffset
+	if p.Frame.Kind == segment.Legacy {
+		base = p.Frame.Legacy.Offset
+	}
+	if base > expected || p.Frame.Damage != nil {
+		if next := reader.OffsetAfter(p); next > max(expected, 0) {
+			return next - 1
+		}
+	}
+	return math.MaxInt64
+}
+
+// checkAfterReading reports bad sectors, which were read as zeros, and notes a file that has changed.
+func (g *run) checkAfterReading(file *dump.LogFile) {
+	for _, e := range logdir.BadSectors(slices.Values([]*logdir.File{file.Content})) {
+		g.failed(file.At.File, e.Err)
+	}
+	g.changed.Check(file.Content)
+}

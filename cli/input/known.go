@@ -1,0 +1,46 @@
+package input
+
+import (
+	"kafsck/cli/console"
+	"kafsck/incident"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/incidentdir"
+	"kafsck/segment"
+)
+
+// ReadKnown reads the files of --known. It returns nil if there are none.
+func ReadKnown(a *console.App, values []string) (*incident.KnownList, error) {
+	if len(values) == 0 {
+		return nil, nil
+	}
+	list := &incident.KnownList{}
+	return list, AddKnown(a, list, values...)
+}
+
+// AddKnown adds files to a list. The folder of an incident stands for its receipts and recorded losses.
+func AddKnown(a *console.App, list *incident.KnownList, values ...string) error {
+	var names []string
+	for _, value := range values {
+		if incidentdir.Is(value) {
+			names = append(names, incidentdir.Known(value)...)
+		} else {
+			names = append(names, value)
+		}
+	}
+	files, err := sideFiles(a, names...)
+	if err != nil {
+		return exit.Usagef("--known: %v", err)
+	}
+	for _, file := range files {
+		f, err := OpenSide(a, file.name)
+		if err == nil {
+			err = list.Read(file.name, f)
+			f.Close()
+		}
+		if err != nil {
+			return exit.Usagef("--known %s: %v", file.name, segment.PlainCause(err)).
+				Hint("--known takes a receipt of kafsck-restore, or a file written with kafsck loss --json PATH... > known.jsonl")
+		}
+	}
+	return nil
+}

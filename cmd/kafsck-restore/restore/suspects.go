@@ -1,0 +1,107 @@
+package restore
+
+import (
+	"regexp"
+	"slices"
+
+	"kafsck/cmd/kafsck-restore/lostfile"
+	"kafsck/internal/formats/receipt"
+)
+
+// suspect describes records that may do harm if they arrive after newer ones. It is only a guess, so they are held
+// back until the operator sends them or gives them up.
+type suspect struct {
+	topic     *regexp.Regexp
+	key       *regexp.Regexp              // nil for all records
+	compacted bool                        // only a compacted topic matches
+	isMarked  func(*lostfile.Record) bool // nil if the cause in the export does not matter
+	why       string
+}
+
+// suspects are tried in this order.
+var suspects = []suspect{
+	// Connectors' settings and source offsets are not derived, and are restored.
+	{topic: regexp.MustCompile(`(?i)(connect|mm2).*(config|status)`), compacted: true,
+		key: regexp.MustCompile(`^(status-(connector|task|topic)-|task-|commit-|restart-connector-|session-key$)`),
+		why: "They look like the state that Kafka Connect writes again by itself. Old task settings and restart requests would take effect again."},
+	{topic: regexp.MustCompile(`^mm2-offset-syncs\..+\.internal$|\.checkpoints\.internal$`), compacted: true,
+		why: "They look like the translated offsets that MirrorMaker 2 writes again by itself."},
+	{topic: regexp.MustCompile(`^_|(?i:schema.?(history|changes))`),
+		why: "The name suggests a program's own log, as of Schema Registry, ksqlDB or Debezium. It would apply old commands or schemas after newer ones."},
+}
+
+// deleted are the records whose cause in the export says that they may have been deleted.
+var deleted = []suspect{
+	{isMarked: func(r *lostfile.Record) bool { return r.MayBeDeleted },
+		why: "They were probably deleted or aborted: no file shows their commit, or only a replica had them that has missed a tombstone or a transaction marker. Consumers would get them again."},
+	{isMarked: func(r *lostfile.Record) bool { return r.LostOrDeleted },
+		why: "A client may have deleted them, as with kafka-delete-records.sh or with a tombstone that has expired. Consumers would get them again. The export gives them the cause maybe-deleted."},
+}
+
+// isWanted reports whether the operator has asked for a topic's records, whatever its name suggests.
+func (r *Restore) isWanted(topic string) bool {
+	return r.ToTopic != "" || slices.Contains(r.Send, topic)
+}
+
+// holdSuspects leaves out the suspect records.
+func (r *Restore) holdSuspects() error {
+	for p := range r.All() {
+		t := p.topic
+		if p.log == nil || slices.Contains(r.Send, t.Name) {
+			continue
+		}
+		for _, s := range deleted {
+			if err := p.hold(s); err != nil {
+				return err
+			}
+		}
+		if r.isWanted(t.Name) {
+			continue
+		}
+		i := slices.IndexFunc(suspects, func(s suspect) bool { return s.topic.MatchString(t.Name) && (t.Compacted || !s.compacted) })
+		if i < 0 {
+			continue
+		}
+		if err := p.hold(suspects[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Partition) hold(s suspect) error {
+	if s.isMarked != nil && !p.Lost.MayHaveDeleted { // this saves reading all records
+		return nil
+	}
+	var list []record
+	for lost, err := range p.Lost.Records() {
+		if err != nil {
+			return err
+		}
+		hasKey := s.key == nil || s.key.Match(lostfile.KeyOf(lost.Body))
+		if hasKey && (s.isMarked == nil || s.isMarked(lost)) {
+			list = append(list, record{p, lost.Index})
+		}
+	}
+	if !slices.ContainsFunc(list, record.isUnsent) {
+		return nil
+	}
+	outcome := receipt.Declined
+	if !slices.Contains(p.run.GiveUp, p.topic.Name) && !p.wasGivenUp() {
+		outcome = receipt.Held
+		p.topic.Suspicion = s.why
+	}
+	leaveOut(list, outcome)
+	p.records.Decide()
+	return nil
+}
+
+// wasGivenUp reports whether an earlier run on all files with the partition's records has declined some.
+func (p *Partition) wasGivenUp() bool {
+	for file, part := range p.Lost.Parts {
+		if part.Count > 0 && len(p.earlierLines(file)) == 0 {
+			return false
+		}
+	}
+	return slices.ContainsFunc(p.earlierRanges(), func(r receipt.Range) bool { return r.Outcomes[receipt.Declined] > 0 })
+}

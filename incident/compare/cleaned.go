@@ -1,0 +1,194 @@
+package compare
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident/model"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// endOfCompaction returns the change of cleanup.policy with which a topic stopped being compacted, or nil.
+func endOfCompaction(p *model.Partition) *kraft.ConfigChange {
+	var next *kraft.ConfigChange
+	for _, c := range slices.Backward(p.PolicyChanges()) {
+		if c.Value != nil && (clusterstate.Setting{Value: *c.Value}).Has(model.CompactPolicy) {
+			return next
+		}
+		next = &c
+	}
+	return nil
+}
+
+// mayHaveRemovedBatches reports whether the cleaner can explain a gap inside a segment, and nothing could show that it ran.
+// It removed entire batches and left the others as they were, and then the partition was copied without its log directory.
+func mayHaveRemovedBatches(p *model.Partition) bool {
+	live := p.ReadableLive()
+	if p.Metadata.Topic != nil || slices.ContainsFunc(live, func(c *model.Copy) bool { return !c.Log.Partition.IsLoose() }) {
+		return false
+	}
+	return slices.ContainsFunc(live, func(c *model.Copy) bool {
+		gap, found := lists.Find(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool { return a.Kind == replica.Gap })
+		return found && !model.HasUnreadableBytes(c) && hasKeyFrom(c, gap.To)
+	})
+}
+
+// hasKeyFrom reports whether the first record from an offset on has a key. A compacted topic accepts no others.
+func hasKeyFrom(c *model.Copy, offset int64) bool {
+	for r, err := range diff.Records(c.Content(), []replica.Span{{From: offset, To: c.Log.LogEndOffset}}) {
+		return err == nil && r.Key != nil
+	}
+	return false
+}
+
+// findEarlierCompaction finds how far the cleaner came on a topic that is no longer compacted. A follower inherits the
+// gaps of its leader, so the furthest cleaner counts for all copies.
+func findEarlierCompaction(p *model.Partition) {
+	if p.Compacted() {
+		return
+	}
+	p.Ruling.CompactedBelow = cleanedBelow(p)
+	if p.Ruling.CompactedBelow == 0 {
+		return
+	}
+	for c := range p.ReadableCopies {
+		c.Log.SetCompactedBelow(p.Ruling.CompactedBelow)
+	}
+}
+
+// cleanedBelow returns the offset above which no cleaner explains a gap, or 0 if nothing shows that one has run.
+func cleanedBelow(p *model.Partition) (below int64) {
+	line, hasLine := highestCleanerLine(p)
+	beforeChange := cleanableBeforeChange(p)
+	cleaned := line
+	if line == 0 || lacksReplica(p) { // a replica that was moved has no line, and an absent one may have a higher one
+		cleaned = max(line, beforeChange)
+	}
+	if cleaned == 0 && !hasLine {
+		return 0
+	}
+	below = 1 // 0 would say that the topic was never compacted
+	for _, c := range p.ReadableLive() {
+		below = max(below, withCleanedSegments(p, c, cleaned, beforeChange))
+	}
+	return below
+}
+
+// highestCleanerLine returns the highest line of a partition in cleaner-offset-checkpoint, which Kafka keeps when the
+// policy changes. Like Kafka, it ignores one above the log end. One at the log start says that nothing was cleaned.
+func highestCleanerLine(p *model.Partition) (offset int64, hasLine bool) {
+	for _, c := range p.ReadableLive() {
+		line, ok := cleanerLine(c)
+		hasLine = hasLine || ok
+		if line <= c.Log.LogEndOffset && line != c.Log.LogStartOffset {
+			offset = max(offset, line)
+		}
+	}
+	return offset, hasLine
+}
+
+// cleanerLine returns a copy's line in cleaner-offset-checkpoint. Even in a malformed file, it shows how far the cleaner came.
+func cleanerLine(c *model.Copy) (offset int64, ok bool) {
+	dir := c.Log.Partition
+	file := dir.LogDir.CleanerOffsets
+	if file == nil || file.OffsetFile == nil {
+		return 0, false
+	}
+	return file.Lookup(dir.Topic, dir.Partition)
+}
+
+// cleanableBeforeChange returns the end of the segments that existed while the topic was compacted, or 0 if the metadata do
+// not show when that ended.
+func cleanableBeforeChange(p *model.Partition) (offset int64) {
+	change := endOfCompaction(p)
+	if change == nil {
+		return 0
+	}
+	for _, c := range p.ReadableLive() {
+		offset = max(offset, endOfSegmentsUntil(c.Log, change.TimeMs))
+	}
+	return offset
+}
+
+// lacksReplica reports whether the metadata name a replica that is not among the inputs.
+func lacksReplica(p *model.Partition) bool {
+	last := p.Metadata.Last()
+	return last != nil && len(p.ReadableLive()) < len(last.Replicas)
+}
+
+// endOfSegmentsUntil returns the offset from which every segment has a record that is later than a time.
+func endOfSegmentsUntil(l *replica.Log, ms int64) int64 {
+	end := l.LogEndOffset
+	for i, s := range slices.Backward(l.Segments) {
+		if s.Log.Size > 0 && l.SegmentTime(i) <= ms {
+			break
+		}
+		end = s.BaseOffset
+	}
+	return max(end, 1) // 0 would say that the topic was never compacted
+}
+
+// withCleanedSegments raises the cleaner's offset past the segments that were cleaned although they lie above it. A
+// truncation moves that offset back to the start of the active segment (LogManager.truncateTo), and a follower can
+// fetch from a leader whose cleaner is further than its own. That does not excuse a batch that another replica has, unless
+// it is from the time of compaction.
+func withCleanedSegments(p *model.Partition, c *model.Copy, cleaned, beforeChange int64) int64 {
+	l := c.Log
+	end := cleaned
+	gaps, _ := gapsIn(l, cleaned, l.LogEndOffset)
+	for _, a := range gaps {
+		if a.Kind != replica.Gap || a.To <= end {
+			continue
+		}
+		isInSegmentOfLine := cleaned > 0 && l.Segments[a.Segment].BaseOffset <= cleaned
+		mayBeInherited := l.Sparse && (a.From < beforeChange || !isOnOtherReplica(p, c, a))
+		if isInSegmentOfLine || mayBeInherited {
+			end = max(end, endOfBatches(l, a.Segment))
+		}
+	}
+	return end
+}
+
+// gapsIn returns the gaps that overlap the offsets [from, to). The pass lists only the first ones, and a quick run or a
+// bundle cannot supply the others.
+func gapsIn(l *replica.Log, from, to int64) (gaps []replica.Anomaly, isComplete bool) {
+	list := l.Anomalies.Kept
+	isComplete = len(lists.Filter(list, replica.IsGap)) == l.Anomalies.Counts[replica.Gap]+l.Anomalies.Counts[replica.SegmentGap]
+	if !isComplete && len(l.Unread) == 0 && !l.FromBundle() {
+		if all, err := l.AnomaliesIn(from, to); err == nil { // the comparison reports a failed read
+			list = all
+			isComplete = true
+		}
+	}
+	isSkipped := slices.ContainsFunc(l.Unread, func(u replica.UnreadRange) bool { return u.From < to && from < u.To })
+	return lists.Filter(list, func(a replica.Anomaly) bool { return replica.IsGap(a) && a.From < to && from < a.To }), isComplete && !isSkipped
+}
+
+// isOnOtherReplica reports whether another replica of the same history is known to have all offsets of a gap.
+func isOnOtherReplica(p *model.Partition, c *model.Copy, gap replica.Anomaly) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(other *model.Copy) bool {
+		l := other.Log
+		covers := l.LogStartOffset <= gap.From && gap.To <= l.LogEndOffset
+		if other == c || !covers || l.DivergesFrom(c.Log) {
+			return false
+		}
+		gaps, isComplete := gapsIn(l, gap.From, gap.To)
+		return isComplete && len(gaps) == 0
+	})
+}
+
+// endOfBatches returns the offset after the last batch of a segment.
+func endOfBatches(l *replica.Log, segment int) int64 {
+	if segment+1 == len(l.Segments) {
+		return l.LogEndOffset
+	}
+	for _, a := range l.Anomalies.Kept {
+		if a.Kind == replica.SegmentGap && a.Segment == segment+1 {
+			return a.From
+		}
+	}
+	return l.Segments[segment+1].BaseOffset
+}

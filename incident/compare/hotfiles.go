@@ -1,0 +1,84 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
+	"kafsck/replica"
+)
+
+// dropReplacedSegments rereads compacted logs that were copied in the middle of a swap: the
+// cleaner's new segment stands beside old ones that it replaces.
+func dropReplacedSegments(ctx context.Context, inc *model.Inputs, p *model.Partition) {
+	if !p.Compacted() {
+		return
+	}
+	for _, c := range p.ReadableLive() {
+		for c.Readable() && (c.Hot() || mayBeHot(c)) {
+			source, found := c.Log.WithoutOverlappingSegment()
+			if !found {
+				break
+			}
+			if !c.Hot() {
+				noteReplacedSegment(p, c, source)
+			}
+			c.Log.Release()
+			// Files beside the log that cannot be read were reported by the first pass.
+			if c.Log, _, c.Err = reader.ReadLog(inc, ctx, source, nil); c.Err != nil {
+				p.ReadFailed(c.Dir, c.Err)
+			}
+		}
+	}
+}
+
+// mayBeHot reports whether a copy lacks the other files of its broker, which would show whether that was running.
+func mayBeHot(c *model.Copy) bool {
+	d := c.Log.Partition.LogDir
+	wasDown := d.CleanShutdown || c.ConfirmedDown() || c.Disk.Window.LostPower
+	return (d.Bare || d.Partial) && !wasDown
+}
+
+// noteReplacedSegment names the segment of a copy that rest leaves out.
+func noteReplacedSegment(p *model.Partition, c *model.Copy, rest replica.Source) {
+	subject := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}
+	for _, s := range c.Log.Segments {
+		if !slices.Contains(rest.Segments, s) {
+			p.Findings = append(p.Findings, finding.Finding{Code: finding.SegmentOverlap, Severity: finding.Note, At: subject.At(s.Log.Path), Count: 1,
+				Summary: fmt.Sprintf("segment %d overlaps the one before it and is left out; that is normal if the broker was running and its cleaner replaced the segment", s.BaseOffset),
+				Next:    "If the broker was not running, check its entire log directory."})
+		}
+	}
+}
+
+// CleanedMeanwhile reports whether the cleaner may have replaced the segments of some offsets while
+// they were copied, and records them as undetermined if so.
+func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
+	if !p.SeemsHot(c) || !p.Compacted() || model.DamagedAt(c, from, to) {
+		return false
+	}
+	AddUndetermined(p, c, from, to, "the log cleaner replaced segments during the copy, or the copy is incomplete")
+	return true
+}
+
+// DeletedMeanwhile reports whether retention may have deleted the segments of some offsets after
+// older ones had been copied. Unless a log start confirms it, they are recorded as undetermined.
+func DeletedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
+	if !c.Hot() || !c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
+		return a.Kind == replica.SegmentGap && a.From <= from && to <= a.To
+	}) {
+		return false
+	}
+	var start int64
+	for _, other := range p.ReadableLive() {
+		start = max(start, other.Log.LogStartOffset)
+	}
+	if start > 0 && start < to {
+		AddUndetermined(p, c, from, to, "retention deleted a segment during the copy, or that segment is lost")
+	}
+	return start > 0
+}

@@ -1,0 +1,180 @@
+// Package current decides once for each broker which of its log directories it uses, and which are earlier copies.
+package current
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"kafsck/incident/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/serverprops"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// Decide sets Broker.IsEarlier, and splits a broker whose directories only seemed to be its disks.
+func Decide(inc *model.Inputs) {
+	c := inc.Case
+	var byNode lists.Groups[string, *logdir.LogDir]
+	for _, d := range c.LogDirs() {
+		d.IsListed = d.IsListed || isInProperties(inc.Options, d)
+		if b := d.Broker; b.IDKnown && !b.IsEarlier {
+			byNode.Add(b.ClusterID+"/"+b.String(), d)
+		}
+	}
+	e := &evidence{Case: c, metadata: map[*logdir.LogDir]*kraft.Log{}, ends: map[*logdir.Partition]logEnd{}}
+	for _, dirs := range byNode.All {
+		if len(dirs) > 1 {
+			e.decide(inc, lists.Without(dirs, func(d *logdir.LogDir) bool { return d.Bare }))
+		}
+	}
+}
+
+// isInProperties reports whether --server-properties lists a directory at the place where it is.
+func isInProperties(opt *model.Options, d *logdir.LogDir) bool {
+	noVariables := func(string) (string, bool) { return "", false }
+	for _, file := range opt.PropertyFiles {
+		dirs, _ := serverprops.Settings(file.Values).DirsOnNode(noVariables) // An error means that they are on another machine.
+		if d.HostPath != "" && slices.Contains(dirs, d.HostPath) {
+			return true
+		}
+	}
+	return false
+}
+
+func (e *evidence) decide(inc *model.Inputs, dirs []*logdir.LogDir) {
+	var earlier []*logdir.LogDir
+	var undecided [][2]*logdir.LogDir
+	var why string
+	isEarlier := func(d *logdir.LogDir) bool { return slices.Contains(earlier, d) }
+	for i, a := range dirs {
+		for _, b := range dirs[i+1:] {
+			if (isEarlier(a) && isEarlier(b)) || !overlap(a, b) {
+				continue
+			}
+			switch x := e.compare(a, b, dirs); {
+			case x.earlier != nil:
+				earlier = lists.AppendNew(earlier, x.earlier)
+				why = x.why
+			case a.Broker != b.Broker:
+				undecided = append(undecided, [2]*logdir.LogDir{a, b})
+			}
+		}
+	}
+	if len(earlier) > 0 && len(earlier) == len(dirs) { // the comparisons contradict each other
+		undecided = [][2]*logdir.LogDir{{dirs[0], dirs[1]}}
+		earlier = nil
+	}
+	for _, pair := range undecided {
+		if !isEarlier(pair[0]) && !isEarlier(pair[1]) {
+			inc.AddError(pair[1].Path, errUndecided(pair[0]))
+		}
+	}
+	if len(earlier) == 0 {
+		return
+	}
+	// Without a registered directory, even the newest copy would count as a further disk of its own backup.
+	hasRegistered := slices.ContainsFunc(lists.Without(dirs, isEarlier), e.isRegistered)
+	for _, d := range dirs {
+		if hasRegistered && !isEarlier(d) && slices.ContainsFunc(earlier, func(old *logdir.LogDir) bool { return e.wentWith(d, old) }) {
+			earlier = append(earlier, d)
+		}
+	}
+	setApart(inc.Case, lists.Without(dirs, isEarlier), earlier, why)
+}
+
+func errUndecided(other *logdir.LogDir) error {
+	return fmt.Errorf("nothing shows whether broker %s uses this directory or %q. Look up its log.dirs, and add .old to the name of the one that it does not use",
+		other.Broker, other.Path)
+}
+
+// overlap reports whether two directories have a log in common, so that no broker can start with both.
+func overlap(a, b *logdir.LogDir) bool {
+	return (a.Metadata != nil && b.Metadata != nil) || len(commonLogs(a, b)) > 0
+}
+
+func commonLogs(a, b *logdir.LogDir) (pairs [][2]*logdir.Partition) {
+	live := map[string]*logdir.Partition{}
+	for _, p := range lists.Filter(a.Partitions, isLive) {
+		live[p.Name()] = p
+	}
+	for _, p := range lists.Filter(b.Partitions, isLive) {
+		if other := live[p.Name()]; other != nil {
+			pairs = append(pairs, [2]*logdir.Partition{other, p})
+		}
+	}
+	return pairs
+}
+
+func isLive(p *logdir.Partition) bool { return p.State == logdir.Live }
+
+// isReplaced reports whether other directories have most of the logs of d. Kafka does not create the logs of an offline disk anew.
+func isReplaced(d *logdir.LogDir, all []*logdir.LogDir) bool {
+	common := 0
+	for _, other := range all {
+		if other == d {
+			continue
+		}
+		if d.Metadata != nil && other.Metadata != nil {
+			return true
+		}
+		common += len(commonLogs(d, other))
+	}
+	return 2*common > len(lists.Filter(d.Partitions, isLive))
+}
+
+// setApart gives the earlier directories brokers of their own, after the current one.
+func setApart(c *logdir.Case, current, earlier []*logdir.LogDir, why string) {
+	home := current[0].Broker
+	var copies []*logdir.Broker
+	byOwner := map[*logdir.Broker]*logdir.Broker{}
+	for _, d := range earlier {
+		owner := d.Broker
+		b := byOwner[owner]
+		if b == nil || slices.ContainsFunc(b.Dirs, func(other *logdir.LogDir) bool { return overlap(d, other) }) {
+			b = new(*owner)
+			b.Dirs = nil
+			b.IsEarlier = true
+			byOwner[owner] = b
+			copies = append(copies, b)
+		}
+		move(d, b)
+	}
+	for _, d := range current {
+		if !slices.ContainsFunc(home.Dirs, func(other *logdir.LogDir) bool { return other == d || overlap(d, other) }) {
+			move(d, home)
+		}
+	}
+	c.Brokers = lists.Filter(c.Brokers, func(b *logdir.Broker) bool { return len(b.Dirs) > 0 })
+	c.Brokers = slices.Insert(c.Brokers, slices.Index(c.Brokers, home)+1, copies...)
+
+	paths := pathsOf(slices.Concat(current, earlier))
+	c.Notes = lists.Without(c.Notes, func(n logdir.Note) bool {
+		return n.Kind == logdir.NoteDuplicate && lists.ContainsAny(n.Paths, pathsOf(earlier))
+	})
+	text := fmt.Sprintf("broker %s uses %s, and %s %s: %s", home, quoted(current), quoted(earlier), words.Plural(len(earlier), "is an earlier copy", "are earlier copies"), why)
+	c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteDuplicate, Paths: paths, Text: text})
+}
+
+func move(d *logdir.LogDir, to *logdir.Broker) {
+	d.Broker.Dirs = lists.Without(d.Broker.Dirs, func(other *logdir.LogDir) bool { return other == d })
+	d.Broker = to
+	to.Dirs = append(to.Dirs, d)
+}
+
+func pathsOf(dirs []*logdir.LogDir) (paths []string) {
+	for _, d := range dirs {
+		paths = append(paths, d.Path)
+	}
+	return paths
+}
+
+func quoted(dirs []*logdir.LogDir) string {
+	paths := pathsOf(dirs)
+	for i, p := range paths {
+		paths[i] = strconv.Quote(p)
+	}
+	return words.Some(paths, 3)
+}

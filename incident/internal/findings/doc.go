@@ -1,3 +1,0 @@
-// Package findings runs the checks of package check on each copy, and adds the findings that need
-// several replicas or the cluster metadata.
-package findings

@@ -1,0 +1,11 @@
+package known
+
+import (
+	"kafsck/incident/model"
+	"kafsck/internal/formats/knownfile"
+)
+
+// Without removes the listed losses from what one replica has truncated.
+func Without(list *knownfile.List, p *model.Partition, losses []model.Loss) []model.Loss {
+	return matcherOf(list, p).without(losses)
+}

@@ -1,0 +1,101 @@
+package topics
+
+import (
+	"slices"
+
+	"kafsck/incident/model"
+	"kafsck/internal/base/lists"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// logStart says that a partition's log start had reached an offset by some time.
+type logStart struct {
+	offset, ms int64
+	// proved is false if only a setting of retention was changed at that time.
+	proved   bool
+	deletion *model.Deletion // nil unless a server log reports it
+}
+
+// logStarts finds out when log starts rose, without reading any log. It is for one goroutine at a time.
+type logStarts struct {
+	inputs *model.Inputs
+	dirs   map[clusterLog][]*logdir.Partition
+}
+
+type clusterLog struct {
+	cluster *model.Cluster
+	nameAndNumber
+}
+
+// of returns what is known of a partition, by ascending offset.
+func (s *logStarts) of(cl *model.Cluster, topic string, partition int32) (list []logStart) {
+	topicID := ""
+	// A consumer may have read from any replica, so the lowest log start counts.
+	dirs := s.liveDirs(clusterLog{cl, nameAndNumber{topic, partition}})
+	if len(dirs) > 0 {
+		dir := lists.MaxBy(dirs, func(d *logdir.Partition) int64 { return -storedStart(d) })
+		list = startsOnDisk(cl, dir)
+		if dir.HasTopicID {
+			topicID = dir.TopicID.String()
+		}
+	}
+	for _, d := range model.Deletions(s.inputs.ServerLines(cl, topic, partition, topicID)) {
+		if d.LastMs >= 0 {
+			list = append(list, logStart{offset: d.To, ms: d.LastMs, proved: true, deletion: &d})
+			list = slices.DeleteFunc(list, func(x logStart) bool { return !x.proved && x.offset == d.To })
+		}
+	}
+	lists.SortStableBy(list, func(x logStart) int64 { return x.offset })
+	return list
+}
+
+func (s *logStarts) liveDirs(log clusterLog) []*logdir.Partition {
+	if s.dirs == nil {
+		s.dirs = map[clusterLog][]*logdir.Partition{}
+		for _, cl := range s.inputs.Clusters {
+			for dir := range cl.AllPartitions() {
+				if dir.State == logdir.Live {
+					lists.AppendAt(s.dirs, clusterLog{cl, nameAndNumber{dir.Topic, dir.Partition}}, dir)
+				}
+			}
+		}
+	}
+	for i, dir := range s.dirs[log] {
+		s.dirs[log][i] = dir.Listed()
+	}
+	return s.dirs[log]
+}
+
+// storedStart returns the log start on which the epoch file and the other files of a directory agree, or 0. They differ
+// if the epoch file was lost once, and with tiered storage.
+func storedStart(dir *logdir.Partition) int64 {
+	first := slices.IndexFunc(dir.Segments, (*logdir.Segment).HasCurrentLog)
+	if first < 0 || dir.Epochs == nil || len(dir.Epochs.Entries) == 0 {
+		return 0
+	}
+	checkpointed, _ := dir.LogDir.LogStarts.Line(dir)
+	return min(dir.Epochs.Entries[0].StartOffset, max(dir.Segments[first].BaseOffset, checkpointed))
+}
+
+// startsOnDisk dates the present log start. A broker rewrites the epoch file whenever it raises the log start
+// (LeaderEpochFileCache.truncateFromStartAsyncFlush), so the last rise is no later than that file.
+func startsOnDisk(cl *model.Cluster, dir *logdir.Partition) (list []logStart) {
+	start := storedStart(dir)
+	if start == 0 {
+		return nil
+	}
+	if written := cl.Disks[dir.LogDir.Broker].Window.Times.Of(dir.EpochsFile); !written.IsZero() {
+		list = append(list, logStart{offset: start, ms: written.UnixMilli(), proved: true})
+	}
+	var topic *kraft.Topic
+	if cl.State != nil {
+		topic = cl.State.Topics[dir.TopicID]
+	}
+	for _, c := range model.SettingChanges(cl.State, topic, model.RetentionSettings...) {
+		if !c.FromSnapshot {
+			list = append(list, logStart{offset: start, ms: c.TimeMs})
+		}
+	}
+	return list
+}

@@ -1,0 +1,127 @@
+package logedit
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/splice"
+	"kafsck/repair/assemble"
+	"kafsck/repair/plan"
+	"kafsck/replica"
+)
+
+// isMissing reports whether the offsets [from, to) between two batches should exist. Gaps are normal in a compacted
+// log, so there evidence is required from the replica's own files, or from another replica that has the latest value of
+// a key.
+func (s *editor) isMissing(from, to int64) bool {
+	if from >= to || !s.target.Compacted {
+		return from < to
+	}
+	return s.filesShowMissing(from, to) || spans.Overlaps(s.lostValues, from, to)
+}
+
+// filesShowMissing reports whether the replica's own files show that a gap is not the cleaner's work. The cleaner
+// never touches the newest segment, and it replaces a .log together with its indexes.
+func (s *editor) filesShowMissing(from, to int64) bool {
+	isAfterCompaction := s.log.Sparse && !s.Partition.Compacted() && to > s.log.DenseFrom()
+	return isAfterCompaction || from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
+		s.log.Anomalies.Any(func(a replica.Anomaly) bool {
+			return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
+		})
+}
+
+// preallocated reports whether the zeros of a hole are unused space from log.preallocate. The offsets of a compacted
+// log cannot show that. There, the zeros must be at the end of a file with a round size, and there must be no sign of
+// missing batches.
+func (s *editor) preallocated(h *hole) bool {
+	if index := s.log.Segments[h.Segment].TimeIndex; h.Position == 0 && index != nil && index.Size > 0 {
+		return false // the time index of a closed segment has an entry only if the segment had a batch
+	}
+	size := s.size(h.Segment)
+	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
+}
+
+// LostValues returns the offsets at which another replica has the latest value of a key and c does not.
+func LostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
+	for d := range lists.Pointers(p.Divergences) {
+		if d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == c || d.Bad == 1 && d.B == c) {
+			out = append(out, replica.Span{From: d.From, To: d.To})
+		}
+	}
+	return out
+}
+
+// forks reports whether this replica and o diverge below an offset, from each other or from the leader.
+func (s *editor) forks(o *incident.Copy, below int64) bool {
+	return slices.ContainsFunc(s.Partition.Divergences, func(d incident.Divergence) bool {
+		mine, theirs := d.A == s.Copy || d.B == s.Copy, d.A == o || d.B == o
+		return (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict) && d.From < below &&
+			(mine && theirs || d.Ruled && (d.B == s.Copy || d.B == o))
+	})
+}
+
+// checkCleaning asks for confirmation if a donor was compacted at another time, and its batches may therefore change
+// what consumers read.
+func (s *editor) checkCleaning() {
+	if !s.target.Compacted {
+		return
+	}
+	for _, o := range s.Others {
+		var taken []replica.Span
+		var other, fewer, donorOnly bool
+		for _, h := range s.holes {
+			if !h.filled() || h.patch.Runs[0].Donor != o.Log {
+				continue
+			}
+			other, fewer = other || !h.same && h.kind != missingMarker, fewer || h.fewer
+			donorOnly = donorOnly || h.kind == missingOffsets && !s.filesShowMissing(h.From, h.To)
+			if h.fewer {
+				s.Action.Loses = append(s.Action.Loses, plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "only the records that the other replica no longer has"})
+			}
+			for _, b := range h.patch.Runs {
+				taken = append(taken, replica.Span{From: b.Base, To: b.Next()})
+			}
+		}
+		if !other {
+			continue
+		}
+		r, err := diff.Revived(s.Copy.Content(), o.Content(), taken, assemble.ActiveBase(s.Copy.Log))
+		if !s.Check(err) {
+			return
+		}
+		if r.Keys > 0 || r.Unsure || donorOnly {
+			if all := spans.Merge(taken); len(all) > 0 {
+				s.Action.Effects = append(s.Action.Effects, plan.Effect{Kind: plan.KeysReturn, Dir: assemble.DirName(s.Copy.Log.Partition), From: all[0].From, To: lists.Last(all).To})
+			}
+		}
+		name := "broker " + o.Broker.Name
+		switch risk := assemble.DescribeRevival(r, name); {
+		case risk != "":
+			s.warn(risk + ". It is safer to let the broker fetch this replica again")
+		case incident.MayHaveMissed(s.Partition, o, s.Copy):
+			s.warn("this may bring back deleted keys and aborted records, because " + name + " was out of sync for longer than delete.retention.ms")
+		case fewer:
+			s.warn(name + " has less data at these offsets than this log had, so records may still be missing, including tombstones and markers")
+		case donorOnly:
+			s.warn("this may bring back deleted keys, because the fault may instead be that " + name + " lost their tombstones")
+		}
+	}
+}
+
+// bringsBackMissed reports whether a patch has records that their replica keeps only because it has missed a tombstone or
+// a marker.
+func (s *editor) bringsBackMissed(p splice.Patch) bool {
+	missed := s.Partition.MissedRanges()
+	for _, run := range p.Runs {
+		if spans.OverlapsSorted(missed, run.Base, run.Next()) {
+			return true
+		}
+	}
+	return false
+}
+
+// warn makes the action require confirmation, and adds why to its evidence.
+func (s *editor) warn(why string) { s.Action.Confirm, s.Evidence = true, append(s.Evidence, why) }

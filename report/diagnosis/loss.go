@@ -1,0 +1,47 @@
+package diagnosis
+
+import (
+	"io"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/logdir"
+	"kafsck/report/page"
+)
+
+// Losses collects the losses of all partitions for kafsck loss. It prints the verdict without its findings and steps, but
+// with room for the evidence.
+type Losses struct {
+	Paths *page.Paths
+	Scope *page.Scope
+	Width int  // of the chart of epochs, in columns
+	ASCII bool // draw the chart without line-drawing characters
+
+	printer Triage
+	chart   soleChart
+}
+
+func (t *Losses) verdict() *Triage {
+	t.printer.Paths, t.printer.Scope, t.printer.lossOnly = t.Paths, t.Scope, true
+	return &t.printer
+}
+
+// Unserved adds the findings about records that are on a disk but out of service.
+func (t *Losses) Unserved(list []finding.Finding) { t.verdict().Findings(list) }
+
+// Notes adds the notes about the evidence, such as those on server logs.
+func (t *Losses) Notes(notes []logdir.Note) { t.verdict().Notes(page.EvidenceNotes(notes)) }
+
+// Add adds one partition. Only the text to print is kept.
+func (t *Losses) Add(x *incident.Partition) {
+	before := len(t.printer.items)
+	t.verdict().Add(x)
+	t.chart.add(x, len(t.printer.items) > before, t.Width, t.ASCII)
+}
+
+// Print writes the losses.
+func (t *Losses) Print(w io.Writer) error {
+	s := t.verdict().sheet(page.LongestText, 0)
+	t.chart.placeIn(s)
+	return page.Write(w, append(page.MixedHeadline(t.Paths), s.lines()...))
+}

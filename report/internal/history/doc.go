@@ -1,3 +1,0 @@
-// Package history prints kafsck history: History for leaders, ISR changes and unclean elections, and
-// Timeline for --all and --csv.
-package history

@@ -1,0 +1,3 @@
+// Package repairs prints repair plans and their results: RepairPlan, Applied, RepairedEpochs,
+// Salvage and Carving, each with the commands that put the result in place.
+package repairs

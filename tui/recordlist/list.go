@@ -1,0 +1,491 @@
+package recordlist
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"kafsck/batch"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
+	"kafsck/tui/batches"
+	"kafsck/tui/logmap"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
+)
+
+// windowRows bounds the rows in memory.
+const windowRows = 1500
+
+// listScreen scrolls through a replica or through lost ranges.
+type listScreen struct {
+	table
+	lost     bool // it lists the lost records of its scope
+	find     func() (sources, error)
+	sources  sources // nil until they are found
+	first    target
+	siblings []int // the partitions of its topic, if it lists one replica
+	round    int   // of the analysis that has found the lost records
+
+	window ui.Window[*row]
+	opened bool
+	event  reachedEvent
+	// narrowed is what z switches: see source.hides.
+	narrowed    bool
+	typedOffset bool // the user has asked for the offset of the pending jump
+	fromResults bool // the results of lastSearch have opened the list
+}
+
+// NewReplica lists the records of one log, starting at a batch or an offset.
+func NewReplica(w *state.Session, r batches.RecordsRoute) ui.Screen { return newReplica(w, r) }
+
+func newReplica(w *state.Session, r batches.RecordsRoute) *listScreen {
+	scope, log := state.Everything, r.Log
+	var p *partition
+	if index := w.IndexOfDir(log.Dir()); index >= 0 {
+		scope, p = w.ScopeOf(index), newPartition(w, index)
+	}
+	s := newList(w, scope, columns{})
+	s.sources, s.first = sources{newSource(p, log, log.State(), w.Decoders)}, target{r.Target, log.At, r.Offset}
+	s.sources[0].survey = logmap.NewSurvey(log.Segments)
+	if p != nil {
+		s.sources[0].shape.analysis = p.analysed
+		s.siblings = w.Indexes(state.Scope{Topic: scope.Topic, Partition: -1})
+	}
+	s.narrow(s.isMetadata())
+	return s
+}
+
+// NewLost lists the lost records of a scope, from the copies that still have them. In one partition it may start at
+// an offset; -1 means the first record.
+func NewLost(w *state.Session, scope state.Scope, offset int64) ui.Screen {
+	s := newList(w, scope, columns{partition: len(w.Indexes(scope)) > 1})
+	if s.lost = true; offset >= 0 {
+		s.first = offsetTarget(offset)
+	}
+	return s
+}
+
+func newList(w *state.Session, scope state.Scope, with columns) *listScreen {
+	s := &listScreen{table: newTable(w, scope, with), first: listStart, round: w.Round}
+	s.window = ui.NewWindow[*row](&s.Viewport, windowRows)
+	s.showsBatches = true
+	s.UnsortableWhy = "this list is read as you scroll, so it cannot be sorted; / searches, B finds the largest"
+	return s
+}
+
+// lostSources returns a function that finds the lost ranges of some partitions. It may read files.
+func lostSources(partitions []*partition) func() (sources, error) {
+	partitions = slices.DeleteFunc(partitions, func(p *partition) bool { return len(p.lost) == 0 })
+	return func() (list sources, err error) {
+		dirs := directories(partitions)
+		for _, p := range partitions {
+			found, failed := p.lostSources(dirs[p])
+			list, err = append(list, found...), cmp.Or(err, failed)
+		}
+		for i, s := range list {
+			s.index = i
+			s.survey = logmap.NewSurvey(s.log.Segments)
+		}
+		return list, err
+	}
+}
+
+func (s *listScreen) Title() string { return words.If(s.lost, "lost records", "records") }
+
+func (s *listScreen) Command() string {
+	if s.lost {
+		return s.session.Command("export", append([]string{"--lost"}, s.session.Flags(s.scope)...)...)
+	}
+	return cmp.Or(s.dumpCommand(), "kafsck dump --records "+s.session.Quoted(s.sources[0].paths()...))
+}
+
+func (s *listScreen) Bindings() []ui.Binding {
+	toBatch := func(forward bool) func(ui.Control) {
+		return func(ctl ui.Control) {
+			ctl.Run(s.moveBy(s.rowsToBatch(forward)))
+			s.complete(ctl)
+			s.explore(ctl)
+		}
+	}
+	batchKeys := []ui.Binding{ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false))}
+	shapeKeys := append(s.eventKeys(), s.largestKey())
+	return slices.Concat(state.SummaryKeys(s.scope.Topic), s.recordKeys(s.area()), shapeKeys, batchKeys, s.partitionKeys(), []ui.Binding{s.enterKey()})
+}
+
+func (s *listScreen) Start() ui.Task {
+	s.noOutcomes, s.preview.loaded = false, loadedRecord{}
+	r := s.selected()
+	switch {
+	case s.lost && (s.sources == nil || len(s.marked) == 0 && r == nil):
+		s.sources, s.find = nil, lostSources(partitionsIn(s.session, s.scope))
+	case r != nil && r.record != nil:
+		return s.open(r.source.index, target{logseek.Position.At(r.at.position), r.at.segment, r.record.Offset})
+	}
+	return s.open(-1, s.first)
+}
+
+// open returns the task that reads a new window. An index of -1 selects the source that has the target's offset, or
+// else the first source.
+func (s *listScreen) open(index int, t target) ui.Task {
+	s.window.Reading, s.unread = true, nil
+	list, find := s.sources, s.find
+	return func(ctx context.Context) any {
+		var err error
+		if list == nil {
+			list, err = find()
+		}
+		if index < 0 {
+			index = max(slices.IndexFunc(list, func(s *source) bool { return t.offset < s.to }), 0)
+		}
+		o := list.open(ctx, index, t)
+		o.err = cmp.Or(o.err, err)
+		return jumped{o, t}
+	}
+}
+
+// jumped holds a new window, and extended holds more rows for the current one.
+type (
+	jumped struct {
+		opened
+		to target
+	}
+	extended struct {
+		page
+		backwards bool
+	}
+)
+
+func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
+	switch v := v.(type) {
+	case jumped:
+		s.sources, s.opened, s.unread = v.sources, true, readError(v.err)
+		if s.window.Reset(v.rows, v.atStart, v.atEnd, 0); v.missed {
+			s.Select(len(v.rows), len(v.rows))
+		}
+		s.show(v.rows)
+		if !s.landOnEvent() {
+			s.reportMiss(v, ctl)
+		}
+		if s.typedOffset && v.to.Kind == logseek.Offset {
+			log := s.sources[0].log
+			batches.ExplainOffset(s.session, log.Dir(), log.State(), v.to.N, ctl)
+		}
+		s.typedOffset = false
+	case extended:
+		s.unread = readError(v.err)
+		s.window.Extend(v.rows, v.backwards, v.last)
+		s.show(s.window.Items)
+	case explored:
+		v.log.shape.finishExploring(v)
+		return nil
+	case analysedLog:
+		v.log.shape.take(v.partition)
+		return nil
+	case error:
+		s.loading, s.unread = false, v
+	default:
+		s.deliver(v)
+	}
+	s.complete(ctl)
+	s.explore(ctl)
+	page, _ := v.(extended)
+	return s.extend(page.backwards)
+}
+
+// readError returns the error to show for a failed read. A cancelled read is reported as stopped by the user.
+func readError(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return ui.ErrStopped
+	}
+	return ui.CauseFirst(err)
+}
+
+// reportMiss notifies the user if the list has no record at the requested offset or time.
+func (s *listScreen) reportMiss(j jumped, ctl ui.Control) {
+	switch r := s.selected(); {
+	case r == nil || j.to.Kind == logseek.End:
+	case j.missed && j.to.Kind == logseek.Time && s.nearestRecord().Timestamp >= 0:
+		ctl.Warn("no record is that late; the last has %s UTC", shortTime(s.nearestRecord().Timestamp))
+	case j.missed:
+		ctl.Warn("the list ends before that place; this is its last row")
+	case j.to.Kind == logseek.Time: // A time of day has been given a date, which the user should see.
+		ctl.Notify("the first record from %s UTC on", shortTime(j.to.N))
+	case j.to.Kind == logseek.Offset && r.record != nil && r.record.Offset != j.to.N:
+		ctl.Warn("no record here has offset %d; this is the next one", j.to.N)
+	}
+}
+
+func (s *listScreen) moveBy(n int) ui.Task {
+	s.window.MoveBy(n)
+	return s.extend(n < 0)
+}
+
+// extend returns the task that reads more rows if the cursor is near an end of the window. Rows
+// before the window are read only for a move upwards, which keeps opening a list cheap.
+func (s *listScreen) extend(upwards bool) ui.Task {
+	before, after := s.window.Lacks(s.Height)
+	if !before && !after || s.unread != nil {
+		return nil
+	}
+	list, first, last := s.sources, s.rows[0], lists.Last(s.rows)
+	switch {
+	case before && (upwards || s.window.AtEnd && len(s.rows) < s.Height):
+		s.window.Reading = true
+		return func(ctx context.Context) any { return extended{list.before(ctx, first.source.index, first.at), true} }
+	case after:
+		s.window.Reading = true
+		return func(ctx context.Context) any {
+			from := last.at.next()
+			if last.at.nth < 0 { // the note on a bundle
+				from = place{position: 1}
+			}
+			return extended{list.after(ctx, last.source.index, from, nil), false}
+		}
+	}
+	return nil
+}
+
+func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	defer s.complete(ctl)
+	defer s.explore(ctl)
+	by, moves := ui.Step(in, max(s.Height, 1))
+	switch {
+	case !s.opened:
+	case in == ui.Faults:
+		s.narrow(!s.narrowed)
+		if s.narrowed && !s.isMetadata() {
+			return s.jump(0, listStart, ctl)
+		}
+		ctl.Restart()
+		return s.Start()
+	case in.Seeks() && s.lastSearch != nil && len(s.rows) > 0:
+		return s.toMatch(in.Direction(), ctl)
+	case s.preview.focused:
+		return s.handle(in, ctl)
+	case moves:
+		return s.moveBy(by)
+	case in == ui.Top && !s.window.AtStart:
+		return s.jump(0, listStart, ctl)
+	case in == ui.Bottom && !s.window.AtEnd:
+		return s.jump(0, target{Target: logseek.End.At(0), offset: -1}, ctl)
+	case in.Seeks():
+		return s.toFault(in.Direction(), ctl)
+	default:
+		ctl.Run(s.handle(in, ctl))
+	}
+	return s.extend(false)
+}
+
+func (s *listScreen) isMetadata() bool { return !s.lost && s.sources[0].decoder.IsMetadata() }
+
+// narrow hides or shows routine records, from the next read on.
+func (s *listScreen) narrow(on bool) {
+	s.narrowed = on
+	for _, x := range s.sources {
+		x.narrowed.Store(on)
+	}
+}
+
+// toMatch goes to the next record of this list that the last search has found.
+func (s *listScreen) toMatch(step int, ctl ui.Control) ui.Task {
+	type match struct {
+		source int
+		offset int64
+	}
+	isAfter := func(a, b match) bool {
+		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.offset, b.offset)) == step
+	}
+	here := match{s.selected().source.index, s.nearestRecord().Offset}
+	nearest := match{source: -1}
+	for _, hit := range s.lastSearch.rows { // The largest records are not in the order of the log.
+		m := match{slices.IndexFunc(s.sources, hit.isIn), hit.record.Offset}
+		isNearer := nearest.source < 0 || isAfter(nearest, m)
+		if m.source >= 0 && isAfter(m, here) && isNearer {
+			nearest = m
+		}
+	}
+	if nearest.source >= 0 {
+		return s.jump(nearest.source, offsetTarget(nearest.offset), ctl)
+	}
+	ctl.Notify("%s. %s", ui.NoFurtherMatch, s.lastSearch.incomplete())
+	return nil
+}
+
+// nearestRecord returns the selected record or, in a gap, the one before it. Without one, its offset and time are -1.
+func (s *listScreen) nearestRecord() batch.Record {
+	for _, r := range slices.Backward(s.rows[:s.Row()+1]) {
+		if r.record != nil {
+			return r.record.Record
+		}
+	}
+	return batch.Record{Offset: -1, Timestamp: -1}
+}
+
+// ClearSearch makes n and N go to faults again, and reports whether that is a change. A list that was opened from the
+// results keeps its search, so that Escape returns to them at once.
+func (s *listScreen) ClearSearch() bool {
+	if s.lastSearch == nil || s.fromResults {
+		return false
+	}
+	s.lastSearch = nil
+	return true
+}
+
+// rowsToBatch returns the distance to the first record of the next or the previous batch.
+func (s *listScreen) rowsToBatch(forward bool) int {
+	here := s.selected()
+	switch {
+	case here == nil:
+		return 0
+	case forward && here.record != nil && here.record.Legacy == nil:
+		return max(int(here.record.Header().RecordCount)-here.at.nth, 1)
+	case forward:
+		return 1
+	}
+	back := here.at.nth + 1
+	if s.Cursor >= back {
+		back += max(s.rows[s.Cursor-back].at.nth, 0)
+	}
+	return -back
+}
+
+// toFault goes to the next fault of the window or of the map, whichever is nearer, or else to the next lost range.
+func (s *listScreen) toFault(step int, ctl ui.Control) ui.Task {
+	here := s.selected()
+	startsLoss := func(i int) bool {
+		return s.rows[i].lost && i > 0 && (!s.rows[i-1].lost || s.rows[i-1].source != s.rows[i].source)
+	}
+	if here == nil {
+		return nil
+	}
+	isFault := func(i int) bool { return s.rows[i].level.Fault() || startsLoss(i) }
+	m := here.source.logMap()
+	event := -1
+	if !s.lost {
+		event = m.Fault(*s.cursor(), step)
+	}
+	reachesEvent := func(i int) bool { return event >= 0 && !m.IsAhead(event, s.rows[i].cursor(), step) }
+	if s.Find(step, func(i int) bool { return isFault(i) || reachesEvent(i) }) && isFault(s.Row()) {
+		return s.extend(step < 0)
+	}
+	next := here.source.index + step
+	hasLastRow := s.window.AtEnd
+	if step < 0 {
+		hasLastRow = s.window.AtStart
+	}
+	switch {
+	case event >= 0:
+		s.goToEvent(here.source, event, ctl)
+	case s.lost && next >= 0 && next < len(s.sources):
+		return s.jump(next, listStart, ctl)
+	case hasLastRow:
+		ctl.Notify("no further fault in this direction")
+	case m.IsChecked():
+		ctl.Notify("the map has no further fault in this direction")
+	default:
+		ctl.Notify("no fault nearby; press b, then n to search the entire segment")
+	}
+	return nil
+}
+
+func (s *listScreen) jump(index int, t target, ctl ui.Control) ui.Task {
+	ctl.Restart()
+	return s.open(index, t)
+}
+
+func (s *listScreen) Commands() []ui.Command {
+	nearMs := s.nearestRecord().Timestamp
+	if s.lost {
+		return []ui.Command{
+			ui.NumberCommand("goto", "OFFSET", "go to an offset in the selected record's partition", s.goToLost),
+			batches.TimeCommand(nearMs, func(t logseek.Target, ctl ui.Control) error {
+				ctl.Run(s.jump(max(slices.IndexFunc(s.sources, s.inPartition), 0), target{t, 0, -1}, ctl))
+				return nil
+			}),
+		}
+	}
+	log := s.sources[0].log
+	if r := s.selected(); r != nil {
+		log = log.AtSegment(r.at.segment)
+	}
+	goTo := func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
+		if t.Kind == logseek.Offset {
+			s.typedOffset = true
+			return s.jump(0, offsetTarget(t.N), ctl)
+		}
+		return s.jump(0, target{t, l.At, -1}, ctl)
+	}
+	commands := batches.LogCommands(log, nearMs, goTo)
+	at := slices.IndexFunc(commands, func(c ui.Command) bool { return c.Name == "time" })
+	commands[at].Run = func(arg string, ctl ui.Control) error {
+		return batches.LogCommands(log, s.dayOf(arg, nearMs), goTo)[at].Run(arg, ctl)
+	}
+	return commands
+}
+
+// inPartition reports whether a lost range is in the selected record's partition.
+func (s *listScreen) inPartition(x *source) bool { return x.partition.index == s.Partition() }
+
+func (s *listScreen) goToLost(offset int64, ctl ui.Control) error {
+	index := slices.IndexFunc(s.sources, func(x *source) bool { return s.inPartition(x) && x.covers(offset) })
+	if index < 0 {
+		return fmt.Errorf("offset %d is not among the lost records of this partition", offset)
+	}
+	ctl.Run(s.jump(index, offsetTarget(offset), ctl))
+	return nil
+}
+
+// area returns the logs of the list, for a search in them.
+func (s *listScreen) area() *area {
+	a := &area{logs: s.sources}
+	if s.Cursor > 0 || !s.window.AtStart { // at the top, a search includes the first record
+		a.cursor = s.selected()
+	}
+	if s.lost {
+		a.name = "the lost records of " + s.session.Describe(s.scope)
+	} else {
+		a.name = s.sources[0].label()
+	}
+	return a
+}
+
+// OpenSearch searches the list's own log if that belongs to no topic, and else its scope.
+func (s *listScreen) OpenSearch(q Query) ui.Screen {
+	if !s.lost && s.sources[0].partition == nil {
+		return s.search(q, s.area())
+	}
+	return s.search(q, nil)
+}
+
+func (s *listScreen) View(w, h int, st *ui.Theme) string {
+	level, text := narrate.LevelNone, s.area().name
+	if s.lost {
+		missing := s.session.Missing(s.scope)
+		leaders := words.If(s.scope.Partition >= 0, "The leader of %s lacks %s.", "The leaders of %s lack %s.")
+		level, text = narrate.LevelLoss, fmt.Sprintf(leaders, s.session.Describe(s.scope), s.session.DescribeMissing(s.scope))
+		if missing.Recoverable.Ranges < missing.Lost().Ranges {
+			text += " The inputs have only some of them."
+		}
+	} else {
+		text += s.sources[0].log.OffsetsText() + s.partitionText()
+	}
+	if s.first == listStart && s.session.Source != nil && s.session.SingleDirectory() != nil && s.session.NeedsAttention() { // the verdict was skipped
+		top := s.session.Statements()[0]
+		level, text = top.Level, text+". Press esc for the verdict"+words.Prefixed(": ", top.Label)+"."
+	}
+	head := st.Headline(level, text, w, min(h/6, 2))
+	if !s.opened {
+		s.Height = h / 2
+		return ui.Stack(head, st.Loading(s.unread, "Reading", w))
+	}
+	empty := words.If(s.lost, "No copy among the inputs has these records.", "This log has no records.")
+	if s.narrowed && !s.lost {
+		empty = words.If(s.isMetadata(), "This log has no record but NO_OP.", "No record of this log has a fault.") + " Press z to show all."
+	}
+	return s.view(s.withMap(head, w, h, st), words.If(s.unread != nil, "", empty), w, h, st)
+}
