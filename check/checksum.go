@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Finding the bit that explains a CRC mismatch reads the damaged batches again, so it is limited for each log.
@@ -18,12 +19,12 @@ const (
 
 // ExplainChecksums looks for a single flipped bit, or a wrong magic byte, that explains each CRC mismatch.
 func ExplainChecksums(ctx context.Context, l *replica.Log) error {
-	if l.Anomalies.Counts[replica.BadChecksum] == 0 || l.FromBundle() { // collect has explained those of a bundle
+	if l.Anomalies.Counts[anomaly.BadChecksum] == 0 || l.FromBundle() { // collect has explained those of a bundle
 		return nil
 	}
 	tried, bytes := 0, int64(0)
 	for a := range lists.Pointers(l.Anomalies.Kept) {
-		if a.Kind != replica.BadChecksum || a.Detail != "" || bytes+a.Length > maxExplainedBytes {
+		if a.Kind != anomaly.BadChecksum || a.Detail != "" || bytes+a.Length > maxExplainedBytes {
 			continue
 		}
 		if tried++; tried > maxExplained || ctx.Err() != nil {
@@ -39,7 +40,7 @@ func ExplainChecksums(ctx context.Context, l *replica.Log) error {
 	return ctx.Err()
 }
 
-func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
+func explainChecksum(l *replica.Log, a *anomaly.Anomaly, raw []byte) {
 	flip, ok := batch.FindFlip(raw)
 	if len(raw) >= batch.HeaderSize && raw[16] == 2 {
 		v, _ := batch.ParseView(raw) // a wrong length is reported below

@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // half is a segment whose .log is missing or renamed, while other files with the same base offset kept their names.
@@ -259,7 +260,7 @@ func renames(l *replica.Log, s Subject) (out []finding.Finding) {
 // gapEnd returns the end of the gap between segments that begins at an offset, or -1 if there is no such gap.
 func gapEnd(l *replica.Log, from int64) int64 {
 	for _, a := range l.Anomalies.Kept {
-		if a.Kind == replica.SegmentGap && a.From == from {
+		if a.Kind == anomaly.SegmentGap && a.From == from {
 			return a.To
 		}
 	}

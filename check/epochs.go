@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // difference maps one kind of difference between leader-epoch-checkpoint and the batches to a finding. The kinds
@@ -84,8 +85,8 @@ func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) (out []finding.Fin
 // damaged. Healthy replicas have equal files, so without a contradiction an equal file does not suggest that it was
 // copied.
 func contradiction(l *replica.Log, d epoch.Difference) bool {
-	return d.Kind == epoch.InsideOtherEpoch && !l.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.EpochOutOfLine && a.From <= d.StartOffset && d.StartOffset < a.To
+	return d.Kind == epoch.InsideOtherEpoch && !l.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.EpochOutOfLine && a.From <= d.StartOffset && d.StartOffset < a.To
 	})
 }
 
@@ -99,7 +100,7 @@ func explainedElsewhere(l *replica.Log, d epoch.Difference) bool {
 	case epoch.BatchesMissing:
 		for _, a := range l.Anomalies.Kept {
 			switch a.Kind {
-			case replica.BadChecksum, UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.Gap, replica.SegmentGap:
+			case anomaly.BadChecksum, UnknownMagic, anomaly.JunkBytes, anomaly.ZeroHole, anomaly.Gap, anomaly.SegmentGap:
 				if a.From <= d.StartOffset && d.StartOffset < a.To {
 					return true
 				}

@@ -7,6 +7,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // TestSiblingNeedsContradiction: healthy replicas have equal files, so that an equal file
@@ -14,15 +15,15 @@ import (
 func TestSiblingNeedsContradiction(t *testing.T) {
 	sibling := epoch.Difference{Kind: "sibling-file", Epoch: -1, StartOffset: -1, Reason: "the same, line for line"}
 	inside := epoch.Difference{Kind: epoch.InsideOtherEpoch, Epoch: 4, StartOffset: 3, Reason: "the batches at offset 3 carry epoch 1"}
-	suspect := replica.Anomaly{Kind: replica.EpochOutOfLine, Position: 70, Length: 70, From: 3, To: 6, Epoch: 4}
+	suspect := anomaly.Anomaly{Kind: anomaly.EpochOutOfLine, Position: 70, Length: 70, From: 3, To: 6, Epoch: 4}
 	for _, tc := range []struct {
 		ds   []epoch.Difference
-		bad  []replica.Anomaly
+		bad  []anomaly.Anomaly
 		want finding.Code
 	}{
 		{[]epoch.Difference{sibling}, nil, ""},
 		{[]epoch.Difference{inside, sibling}, nil, "epoch-file-of-sibling"},
-		{[]epoch.Difference{inside, sibling}, []replica.Anomaly{suspect}, "epoch-start-wrong"},
+		{[]epoch.Difference{inside, sibling}, []anomaly.Anomaly{suspect}, "epoch-start-wrong"},
 	} {
 		l := read(t, sound, replica.Options{})
 		l.Anomalies.Kept = tc.bad

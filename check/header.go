@@ -9,13 +9,14 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // headerRules check the header fields of batches that have a valid CRC.
 var headerRules = []rule{
-	{replica.HeaderImpossible, is(finding.BatchHeaderImpossible, damage), "batch has a header that contradicts itself", "batches have headers that contradict themselves"},
-	{replica.AttributesUnknown, is(finding.BatchAttributesUnknown, note), "batch has attribute bits that Kafka does not use", "batches have attribute bits that Kafka does not use"},
-	{replica.TimestampNegative, is(finding.TimestampNegative, warning), "batch has a negative timestamp", "batches have negative timestamps"},
+	{anomaly.HeaderImpossible, is(finding.BatchHeaderImpossible, damage), "batch has a header that contradicts itself", "batches have headers that contradict themselves"},
+	{anomaly.AttributesUnknown, is(finding.BatchAttributesUnknown, note), "batch has attribute bits that Kafka does not use", "batches have attribute bits that Kafka does not use"},
+	{anomaly.TimestampNegative, is(finding.TimestampNegative, warning), "batch has a negative timestamp", "batches have negative timestamps"},
 }
 
 // defaultRetention is Kafka's default for retention.ms, log.retention.hours=168.
@@ -24,7 +25,7 @@ const defaultRetention = 7 * 24 * time.Hour
 // future reports timestamps that are in the future. Deletion by time stops at the first segment that is too young
 // (UnifiedLog.deleteOldSegments), so all later segments are kept too.
 func (v *view) future() []finding.Finding {
-	n := v.Anomalies.Counts[replica.FutureTimestamp]
+	n := v.Anomalies.Counts[anomaly.FutureTimestamp]
 	if n == 0 {
 		return nil
 	}
@@ -35,7 +36,7 @@ func (v *view) future() []finding.Finding {
 	var f finding.Finding
 	examples := 0
 	for _, a := range v.Anomalies.Kept {
-		if a.Kind != replica.FutureTimestamp {
+		if a.Kind != anomaly.FutureTimestamp {
 			continue
 		}
 		ms, err := strconv.ParseInt(a.Got, 10, 64)

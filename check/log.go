@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 const (
@@ -26,8 +27,8 @@ type verdict struct {
 
 // rule judges the anomalies of one kind.
 type rule struct {
-	kind      replica.AnomalyKind
-	judge     func(*view, replica.Anomaly) verdict
+	kind      anomaly.Kind
+	judge     func(*view, anomaly.Anomaly) verdict
 	one, many string // the summary after a count of 1, and of more
 }
 
@@ -40,13 +41,13 @@ type view struct {
 	torn    bool         // the log ends in a torn batch or in zeros
 	lacks   string       // the evidence that this copy was once longer, or ""
 	aside   map[int64]bool
-	zeros   *replica.Anomaly // the zero tail of the log, nil without one
+	zeros   *anomaly.Anomaly // the zero tail of the log, nil without one
 	end     int64            // see keptEnd
 }
 
 // is returns a rule that always gives the same code and severity.
-func is(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
-	return func(*view, replica.Anomaly) verdict { return verdict{code, severity} }
+func is(code finding.Code, severity finding.Severity) func(*view, anomaly.Anomaly) verdict {
+	return func(*view, anomaly.Anomaly) verdict { return verdict{code, severity} }
 }
 
 // marker reports whether the clean shutdown marker lets a broker load this log without checking it.
@@ -57,7 +58,7 @@ func (v *view) marker() bool {
 // last reports whether a segment is the newest one of the log.
 func (v *view) last(segment int) bool { return segment == len(v.Segments)-1 }
 
-func tornTail(v *view, a replica.Anomaly) verdict {
+func tornTail(v *view, a anomaly.Anomaly) verdict {
 	if v.marker() || v.lacks != "" {
 		return verdict{finding.TornTail, warning}
 	}
@@ -67,7 +68,7 @@ func tornTail(v *view, a replica.Anomaly) verdict {
 // zeroTail judges zeros at the end of a segment. After a kill they are normal: either log.preallocate left them, or a
 // write had not reached the disk. A preallocated file has the size of segment.bytes, which is usually a round number.
 // So if the log was flushed to its end and the size is not round, a write was lost.
-func zeroTail(v *view, a replica.Anomaly) verdict {
+func zeroTail(v *view, a anomaly.Anomaly) verdict {
 	size, flushed := a.Position+a.Length, v.RecoveryPoint
 	mayBePreallocated := size%100 == 0 || size%1024 == 0 || size == v.s.SegmentBytes
 	switch {
@@ -82,12 +83,12 @@ func zeroTail(v *view, a replica.Anomaly) verdict {
 }
 
 // holdsZeros reports whether the zeros of a tail begin inside the batch before them.
-func holdsZeros(a, zeros *replica.Anomaly) bool {
-	return a.Kind == replica.BadChecksum && a.Segment == zeros.Segment && a.Position+a.Length == zeros.Position
+func holdsZeros(a, zeros *anomaly.Anomaly) bool {
+	return a.Kind == anomaly.BadChecksum && a.Segment == zeros.Segment && a.Position+a.Length == zeros.Position
 }
 
 // checksum judges a CRC mismatch. If a tail of zeros begins inside the batch, the mismatch is part of that finding.
-func checksum(v *view, a replica.Anomaly) verdict {
+func checksum(v *view, a anomaly.Anomaly) verdict {
 	if v.zeros != nil && holdsZeros(&a, v.zeros) {
 		return zeroTail(v, *v.zeros)
 	}
@@ -96,7 +97,7 @@ func checksum(v *view, a replica.Anomaly) verdict {
 
 // zeroHole judges zeros that batches follow. If they reach the end of a closed segment and no offset is missing after
 // them, the file was preallocated and never trimmed.
-func zeroHole(v *view, a replica.Anomaly) verdict {
+func zeroHole(v *view, a anomaly.Anomaly) verdict {
 	explained := a.From < 0 || v.s.Compacted || (v.Sparse && a.To <= v.DenseFrom()) // no offset is missing, or compaction explains the gap
 	if explained && a.Position+a.Length == v.Segments[a.Segment].Log.Size && !v.last(a.Segment) {
 		if v.cutsOff(a) {
@@ -109,7 +110,7 @@ func zeroHole(v *view, a replica.Anomaly) verdict {
 
 // belowSegment judges a batch below its segment's base offset. A compressed message of format 0 or 1 has only its last
 // offset in the header, so only that offset is trusted.
-func belowSegment(v *view, a replica.Anomaly) verdict {
+func belowSegment(v *view, a anomaly.Anomaly) verdict {
 	if v.HasLegacy && a.To > v.Segments[a.Segment].BaseOffset {
 		return verdict{}
 	}
@@ -118,14 +119,14 @@ func belowSegment(v *view, a replica.Anomaly) verdict {
 
 // formatBack reports an older message format after a newer one. It ignores files that were set aside, because they may
 // come from several logs.
-func formatBack(v *view, _ replica.Anomaly) verdict {
+func formatBack(v *view, _ anomaly.Anomaly) verdict {
 	if !v.State.Served() {
 		return verdict{}
 	}
 	return verdict{finding.MessageFormatFallsBack, note}
 }
 
-func backwards(v *view, a replica.Anomaly) verdict {
+func backwards(v *view, a anomaly.Anomaly) verdict {
 	if v.overlap[a.Segment] {
 		return verdict{finding.SegmentOverlap, damage}
 	}
@@ -141,7 +142,7 @@ func (v *view) overflows(segment int, offset int64) bool {
 
 // insideGap judges a gap inside a segment. If the offsets jump beyond what the segment's index can store, it reports an
 // overflow instead.
-func insideGap(v *view, a replica.Anomaly) verdict {
+func insideGap(v *view, a anomaly.Anomaly) verdict {
 	d := gap(finding.OffsetGap, damage)(v, a)
 	if d.code != "" && v.overflows(a.Segment, a.To) && !v.overflows(a.Segment, a.From) {
 		return verdict{finding.SegmentOffsetOverflow, warning}
@@ -166,8 +167,8 @@ func (v *view) overflow() []finding.Finding {
 
 // gap returns a rule for missing offsets. Compaction leaves gaps, and so can files that were set aside, which are only
 // pieces of a log. Everywhere else offsets are consecutive, because transaction markers have offsets too.
-func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
-	return func(v *view, a replica.Anomaly) verdict {
+func gap(code finding.Code, severity finding.Severity) func(*view, anomaly.Anomaly) verdict {
+	return func(v *view, a anomaly.Anomaly) verdict {
 		isExplained := v.s.Compacted || !v.State.Served() || !v.IsUnexplainedGap(a)
 		if isExplained || v.aside[a.From] {
 			return verdict{}
@@ -177,25 +178,25 @@ func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anoma
 }
 
 var rules = []rule{
-	{replica.BadChecksum, checksum, "batch has a CRC that does not match its bytes", "batches have CRCs that do not match their bytes"},
+	{anomaly.BadChecksum, checksum, "batch has a CRC that does not match its bytes", "batches have CRCs that do not match their bytes"},
 	{UnknownMagic, is(finding.BatchMagicUnknown, damage), "batch has an invalid magic byte", "batches have invalid magic bytes"},
-	{replica.JunkBytes, is(finding.LogBytesUnreadable, damage), "byte range is not a batch", "byte ranges are not batches"},
-	{replica.ZeroHole, zeroHole, "range of zero bytes is followed by batches", "ranges of zero bytes are followed by batches"},
-	{replica.ZeroTail, zeroTail, "segment ends in zero bytes", "segments end in zero bytes"},
-	{replica.TornTail, tornTail, "segment ends in a partly written batch", "segments end in partly written batches"},
-	{replica.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), "batch has a base offset that does not fit between the adjacent batches (the CRC does not cover this field)", "batches have base offsets that do not fit between the adjacent batches (the CRC does not cover this field)"},
-	{replica.EpochOutOfLine, is(finding.EpochOutOfLine, damage), "batch has a leader epoch that appears nowhere else (the CRC does not cover this field)", "batches have leader epochs that appear nowhere else (the CRC does not cover this field)"},
-	{replica.Backwards, backwards, "batch starts below the end of the one before it", "batches start below the end of those before them"},
-	{replica.Gap, insideGap, "gap in the offsets, although the topic is not compacted", "gaps in the offsets, although the topic is not compacted"},
-	{replica.SegmentGap, gap(finding.SegmentGap, loss), "gap between two segments, although the topic is not compacted", "gaps between segments, although the topic is not compacted"},
-	{replica.BelowSegment, belowSegment, "batch is below the base offset of its segment", "batches are below the base offsets of their segments"},
-	{replica.FormatBack, formatBack, "message of an older format follows a newer one", "messages of an older format follow newer ones"},
-	{replica.EmbeddedBatch, is(finding.EmbeddedBatch, note), "intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log"},
+	{anomaly.JunkBytes, is(finding.LogBytesUnreadable, damage), "byte range is not a batch", "byte ranges are not batches"},
+	{anomaly.ZeroHole, zeroHole, "range of zero bytes is followed by batches", "ranges of zero bytes are followed by batches"},
+	{anomaly.ZeroTail, zeroTail, "segment ends in zero bytes", "segments end in zero bytes"},
+	{anomaly.TornTail, tornTail, "segment ends in a partly written batch", "segments end in partly written batches"},
+	{anomaly.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), "batch has a base offset that does not fit between the adjacent batches (the CRC does not cover this field)", "batches have base offsets that do not fit between the adjacent batches (the CRC does not cover this field)"},
+	{anomaly.EpochOutOfLine, is(finding.EpochOutOfLine, damage), "batch has a leader epoch that appears nowhere else (the CRC does not cover this field)", "batches have leader epochs that appear nowhere else (the CRC does not cover this field)"},
+	{anomaly.Backwards, backwards, "batch starts below the end of the one before it", "batches start below the end of those before them"},
+	{anomaly.Gap, insideGap, "gap in the offsets, although the topic is not compacted", "gaps in the offsets, although the topic is not compacted"},
+	{anomaly.SegmentGap, gap(finding.SegmentGap, loss), "gap between two segments, although the topic is not compacted", "gaps between segments, although the topic is not compacted"},
+	{anomaly.BelowSegment, belowSegment, "batch is below the base offset of its segment", "batches are below the base offsets of their segments"},
+	{anomaly.FormatBack, formatBack, "message of an older format follows a newer one", "messages of an older format follow newer ones"},
+	{anomaly.EmbeddedBatch, is(finding.EmbeddedBatch, note), "intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log"},
 }
 
 // UnknownMagic is a batch in which only the magic byte is wrong. It is a special case of replica.BadChecksum, which
 // ExplainChecksums recognises by reading the batch again.
-const UnknownMagic replica.AnomalyKind = "magic-unknown"
+const UnknownMagic anomaly.Kind = "magic-unknown"
 
 func plural(one, many string) func(int) string {
 	return func(n int) string { return words.Count(n, one, many) }
@@ -263,11 +264,11 @@ func newView(l *replica.Log, s Subject) *view {
 	v := &view{Log: l, s: s, overlap: map[int]bool{}, aside: map[int64]bool{}}
 	for _, a := range l.Anomalies.Kept {
 		switch {
-		case a.Kind == replica.Backwards && a.Position == 0 && a.Segment > 0:
+		case a.Kind == anomaly.Backwards && a.Position == 0 && a.Segment > 0:
 			v.overlap[a.Segment] = true
-		case a.Kind == replica.TornTail || a.Kind == replica.ZeroTail:
+		case a.Kind == anomaly.TornTail || a.Kind == anomaly.ZeroTail:
 			v.torn = true
-			if a.Kind == replica.ZeroTail {
+			if a.Kind == anomaly.ZeroTail {
 				v.zeros = &a
 			}
 		}
@@ -291,7 +292,7 @@ func keptEnd(l *replica.Log) int64 {
 	end, last := l.LogEndOffset, len(l.Segments)-1
 	anomalies := l.Anomalies.Kept
 	for zeros := range lists.Pointers(anomalies) {
-		if zeros.Kind != replica.ZeroTail || zeros.Segment != last {
+		if zeros.Kind != anomaly.ZeroTail || zeros.Segment != last {
 			continue
 		}
 		for a := range lists.Pointers(anomalies) {
@@ -334,7 +335,7 @@ func (v *view) judge(r rule) (out []finding.Finding) {
 	if total == 0 {
 		return nil
 	}
-	var groups lists.Groups[verdict, replica.Anomaly]
+	var groups lists.Groups[verdict, anomaly.Anomaly]
 	notKept := total
 	for _, a := range v.Anomalies.Kept {
 		if a.Kind != r.kind {
@@ -356,7 +357,7 @@ func (v *view) judge(r rule) (out []finding.Finding) {
 		}
 		groups.Add(d, a)
 	}
-	if v.Sparse && replica.IsGap(replica.Anomaly{Kind: r.kind}) {
+	if v.Sparse && replica.IsGap(anomaly.Anomaly{Kind: r.kind}) {
 		notKept = 0 // the gaps that were only counted may be the cleaner's
 	}
 	for d, list := range groups.All {
@@ -366,7 +367,7 @@ func (v *view) judge(r rule) (out []finding.Finding) {
 	return out
 }
 
-func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding.Finding {
+func (v *view) finding(r rule, d verdict, n int, list []anomaly.Anomaly) finding.Finding {
 	summary := plural(r.one, r.many)
 	code := d.code
 	if s := summaries[code]; s != nil {
@@ -381,10 +382,10 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 	f := raise(code, d.severity, v.location(first), summary(n))
 	f.Count = n
 	ranked := n > 1 && d.severity > note && Has(code, DamagedBytes|Tail)
-	isCut := func(a replica.Anomaly) bool { return ranked && v.isCutAt(a) }
-	slices.SortStableFunc(list, func(a, b replica.Anomaly) int { return weight(b, isCut(b)) - weight(a, isCut(a)) })
+	isCut := func(a anomaly.Anomaly) bool { return ranked && v.isCutAt(a) }
+	slices.SortStableFunc(list, func(a, b anomaly.Anomaly) int { return weight(b, isCut(b)) - weight(a, isCut(a)) })
 	for i, a := range list {
-		if code == finding.ZeroTail && a.Kind == replica.ZeroHole {
+		if code == finding.ZeroTail && a.Kind == anomaly.ZeroHole {
 			a.From, a.To = -1, -1 // no offset is missing there
 			if i == 0 {
 				f.At.From, f.At.To = -1, -1
@@ -401,7 +402,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		if isCut(a) {
 			a.Detail += words.If(a.Detail == "", "", "; ") + "the next start recovers this segment and truncates the log here"
 		}
-		if code == finding.ZeroTail && a.Kind == replica.BadChecksum {
+		if code == finding.ZeroTail && a.Kind == anomaly.BadChecksum {
 			a.Detail, a.Want, a.Got = "the zeros begin inside this batch", "", ""
 		}
 		f.Evidence = append(f.Evidence, v.evidence(a))
@@ -416,7 +417,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 
 // weight orders the examples of a finding. The place where the next start truncates the log comes first, and then the
 // places whose cause is known.
-func weight(a replica.Anomaly, cut bool) int {
+func weight(a anomaly.Anomaly, cut bool) int {
 	switch {
 	case cut:
 		return 2
@@ -427,18 +428,18 @@ func weight(a replica.Anomaly, cut bool) int {
 }
 
 // file is the file that an anomaly is about.
-func (v *view) file(a replica.Anomaly) string {
+func (v *view) file(a anomaly.Anomaly) string {
 	if a.File != nil {
 		return a.File.Path
 	}
 	return v.Segments[a.Segment].Log.Path
 }
 
-func (v *view) place(a replica.Anomaly) finding.Place {
+func (v *view) place(a anomaly.Anomaly) finding.Place {
 	return finding.Place{File: v.file(a), Position: a.Position, Length: a.Length, From: a.From, To: a.To}
 }
 
-func (v *view) evidence(a replica.Anomaly) finding.Evidence {
+func (v *view) evidence(a anomaly.Anomaly) finding.Evidence {
 	where := v.file(a)
 	if a.Position >= 0 && a.Length > 0 {
 		where += fmt.Sprintf(" position %d, %s", a.Position, inBytes(a.Length))
@@ -455,7 +456,7 @@ func (v *view) evidence(a replica.Anomaly) finding.Evidence {
 }
 
 // location returns where an anomaly is.
-func (v *view) location(a replica.Anomaly) finding.Location {
+func (v *view) location(a anomaly.Anomaly) finding.Location {
 	at := v.s.At(v.file(a))
 	at.Position, at.Length, at.From, at.To, at.Epoch = a.Position, a.Length, a.From, a.To, a.Epoch
 	return at

@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // TestOffsetOverflow: whether the offsets jump or all lie high, what does not fit the
@@ -119,13 +120,13 @@ func TestLogs(t *testing.T) {
 }
 
 // kinds are the AnomalyKinds that package replica declares.
-func kinds(t *testing.T) []replica.AnomalyKind {
+func kinds(t *testing.T) []anomaly.Kind {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(fixture.Root(t), "replica", "internal", "anomaly", "*.go"))
 	if err != nil || len(names) == 0 {
 		t.Fatal(err, names)
 	}
-	out := []replica.AnomalyKind{check.UnknownMagic}
+	out := []anomaly.Kind{check.UnknownMagic}
 	for _, name := range names {
 		f, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {
@@ -144,7 +145,7 @@ func kinds(t *testing.T) []replica.AnomalyKind {
 				if err != nil {
 					t.Fatal(err)
 				}
-				out = append(out, replica.AnomalyKind(s))
+				out = append(out, anomaly.Kind(s))
 			}
 			return true
 		})
@@ -164,9 +165,9 @@ func TestEveryKindIsJudged(t *testing.T) {
 		for _, state := range []replica.State{replica.Live, replica.Stray} {
 			l := read(t, sound, replica.Options{})
 			l.State = state
-			l.Anomalies = replica.Anomalies{Counts: map[replica.AnomalyKind]int{kind: 3},
-				Kept: []replica.Anomaly{{Kind: kind, Position: 70, Length: 10, From: 3, To: 6, Epoch: 4}}}
-			if kind == replica.BelowSegment {
+			l.Anomalies = anomaly.List{Counts: map[anomaly.Kind]int{kind: 3},
+				Kept: []anomaly.Anomaly{{Kind: kind, Position: 70, Length: 10, From: 3, To: 6, Epoch: 4}}}
+			if kind == anomaly.BelowSegment {
 				l.Anomalies.Kept[0].To = 0
 			}
 			got := check.Log(l, check.Subject{Partition: "t-0", Broker: "1"})

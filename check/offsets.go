@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Offsets compares a log's entries in the checkpoint files with its ends and with each other. If the log was not read,
@@ -99,7 +100,7 @@ func endsInCleanedGap(l *replica.Log) bool {
 	if len(left) != 1 || left[0].Kind != logdir.KindProducerSnapshot {
 		return false
 	}
-	hasGap := l.Anomalies.Any(func(a replica.Anomaly) bool { return a.Kind == replica.Gap && a.Segment == last })
+	hasGap := l.Anomalies.Any(func(a anomaly.Anomaly) bool { return a.Kind == anomaly.Gap && a.Segment == last })
 	isCleaned := hasGap || (l.Sparse && last == 0)
 	return isCleaned && l.HighWatermark != nil && *l.HighWatermark == left[0].BaseOffset
 }
@@ -109,8 +110,8 @@ func endsInCleanedGap(l *replica.Log) bool {
 func showRemovedSegment(l *replica.Log, left []*logdir.File) bool {
 	hasIndex := slices.ContainsFunc(left, func(f *logdir.File) bool { return f.Kind != logdir.KindProducerSnapshot })
 	last := len(l.Segments) - 1
-	endsInDamage := l.Anomalies.Any(func(a replica.Anomaly) bool {
-		isDamage := a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes
+	endsInDamage := l.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		isDamage := a.Kind == anomaly.BadChecksum || a.Kind == anomaly.JunkBytes
 		return isDamage && a.Segment == last && a.Position+a.Length == l.Segments[last].Log.Size
 	})
 	return hasIndex || (len(left) > 0 && !endsInDamage)

@@ -6,12 +6,13 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // inDenseLog applies a rule only to logs that are not compacted, because compaction removes batches and with them their
 // sequence numbers.
-func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
-	return func(v *view, _ replica.Anomaly) verdict {
+func inDenseLog(code finding.Code, severity finding.Severity) func(*view, anomaly.Anomaly) verdict {
+	return func(v *view, _ anomaly.Anomaly) verdict {
 		if v.s.Compacted || v.Sparse || !v.State.Served() {
 			return verdict{}
 		}
@@ -21,8 +22,8 @@ func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replic
 
 // sequenceGap ignores skipped sequence numbers that a gap below the log start explains. A follower leaves such a gap
 // when it truncates to an offset inside a batch, and then fetches from its log start.
-func sequenceGap(v *view, a replica.Anomaly) verdict {
-	isHidden := func(gap replica.Anomaly) bool { return replica.IsGap(gap) && gap.To <= min(a.From, v.LogStartOffset) }
+func sequenceGap(v *view, a anomaly.Anomaly) verdict {
+	isHidden := func(gap anomaly.Anomaly) bool { return replica.IsGap(gap) && gap.To <= min(a.From, v.LogStartOffset) }
 	if v.Anomalies.Any(isHidden) {
 		return verdict{}
 	}
@@ -31,13 +32,13 @@ func sequenceGap(v *view, a replica.Anomaly) verdict {
 
 // producerRules check that the batches of one producer are consistent with each other.
 var producerRules = []rule{
-	{replica.SequenceGap, sequenceGap, "batch skips producer sequence numbers", "batches skip producer sequence numbers"},
-	{replica.FirstSequence, inDenseLog(finding.SequenceStart, note), "producer does not begin with sequence 0, so its first records are not in the log", "producers do not begin with sequence 0, so their first records are not in the log"},
-	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), "batch repeats producer sequence numbers", "batches repeat producer sequence numbers"},
-	{replica.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), "batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them"},
-	{replica.CoordinatorEpochBack, is(finding.CoordinatorEpochRegression, note), "transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them"},
-	{replica.MarkerInvalid, is(finding.TransactionMarkerInvalid, damage), "control batch of a producer holds no transaction marker", "control batches of producers hold no transaction markers"},
-	{replica.ProducersNotCompared, is(finding.ProducersNotCompared, note), "", "" /* see summaries */},
+	{anomaly.SequenceGap, sequenceGap, "batch skips producer sequence numbers", "batches skip producer sequence numbers"},
+	{anomaly.FirstSequence, inDenseLog(finding.SequenceStart, note), "producer does not begin with sequence 0, so its first records are not in the log", "producers do not begin with sequence 0, so their first records are not in the log"},
+	{anomaly.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), "batch repeats producer sequence numbers", "batches repeat producer sequence numbers"},
+	{anomaly.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), "batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them"},
+	{anomaly.CoordinatorEpochBack, is(finding.CoordinatorEpochRegression, note), "transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them"},
+	{anomaly.MarkerInvalid, is(finding.TransactionMarkerInvalid, damage), "control batch of a producer holds no transaction marker", "control batches of producers hold no transaction markers"},
+	{anomaly.ProducersNotCompared, is(finding.ProducersNotCompared, note), "", "" /* see summaries */},
 }
 
 // cleanerStuck reports damage that stops compaction. The cleaner reads from its position on. At bytes that it cannot
@@ -106,14 +107,14 @@ func (v *view) cleanerStuck() []finding.Finding {
 
 // stopsCleaner reports whether an anomaly makes the cleaner fail. Cleaner.buildOffsetMapForSegment and cleanInto check
 // each CRC and decode each record. Zeros after the last batch of a segment stop them too (KAFKA-5431).
-func stopsCleaner(a *replica.Anomaly) bool {
+func stopsCleaner(a *anomaly.Anomaly) bool {
 	switch a.Kind {
-	case replica.BadChecksum, UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.RecordInvalid, replica.CodecUnknown, replica.LZ4HeaderChecksum:
+	case anomaly.BadChecksum, UnknownMagic, anomaly.JunkBytes, anomaly.ZeroHole, anomaly.RecordInvalid, anomaly.CodecUnknown, anomaly.LZ4HeaderChecksum:
 		return true
 	}
 	return false
 }
 
-func earlier(a, b *replica.Anomaly) bool {
+func earlier(a, b *anomaly.Anomaly) bool {
 	return a.Segment < b.Segment || a.Segment == b.Segment && a.Position < b.Position
 }

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // SpaceSign is a trace of a write that failed because the disk was full.
@@ -42,7 +43,7 @@ func SpaceSigns(l *replica.Log) (out []SpaceSign) {
 	}
 	if n := len(l.Segments); n > 0 {
 		for _, a := range l.Anomalies.Kept {
-			if a.Kind == replica.TornTail && (a.Segment == n-1 || a.Segment == n-2 && l.Segments[n-1].Log.Size == 0) {
+			if a.Kind == anomaly.TornTail && (a.Segment == n-1 || a.Segment == n-2 && l.Segments[n-1].Log.Size == 0) {
 				add(signTorn, l.Segments[a.Segment].Log)
 			}
 		}

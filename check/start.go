@@ -8,6 +8,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Loader predicts what the next start does with a directory, or returns nil if that cannot be determined.
@@ -82,7 +83,7 @@ func (v *view) reading(segment int) reading {
 }
 
 // isCutAt reports whether the next start truncates a segment where an anomaly begins.
-func (v *view) isCutAt(a replica.Anomaly) bool {
+func (v *view) isCutAt(a anomaly.Anomaly) bool {
 	x, ok := v.startAction(a.Segment, broker.ActTruncate)
 	return ok && v.Segments[a.Segment].Log.Size-x.Bytes == a.Position // a bundle keeps the size of a cut, not its position
 }

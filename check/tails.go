@@ -7,7 +7,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // later counts the non-empty segments after a given one.
@@ -22,7 +22,7 @@ func (v *view) later(segment int) int {
 }
 
 // cutsOff reports whether the next start deletes intact segments because an earlier, closed segment ends in zeros.
-func (v *view) cutsOff(a replica.Anomaly) bool {
+func (v *view) cutsOff(a anomaly.Anomaly) bool {
 	if v.later(a.Segment) == 0 {
 		return false
 	}
@@ -42,7 +42,7 @@ func (x *startAdvice) add(sentence string) {
 // zeroTailFate says what the next start does with zeros at the end of a segment, and what the operator should do. In
 // the newest segment, the start truncates them or fails. In a closed segment, it either ignores them or deletes
 // everything after them. The result is empty if the copy does not show which.
-func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
+func (v *view) zeroTailFate(a anomaly.Anomaly) (x startAdvice) {
 	n := v.later(a.Segment)
 	if n == 0 {
 		return v.zerosAtEnd(a)
@@ -83,7 +83,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 }
 
 // zerosAtEnd covers zeros that no batch follows.
-func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
+func (v *view) zerosAtEnd(a anomaly.Anomaly) (x startAdvice) {
 	switch v.reading(a.Segment) {
 	case readNever:
 		if l := v.loaded(); l.Outcome != broker.BrokerAborts || l.File != v.Segments[a.Segment].Log.Name {
@@ -136,11 +136,11 @@ func (v *view) tornWithMarker() (x startAdvice) {
 }
 
 // tailFate adds to the finding about a torn or zeroed tail what the next start does with it.
-func (v *view) tailFate(f *finding.Finding, a replica.Anomaly) {
+func (v *view) tailFate(f *finding.Finding, a anomaly.Anomaly) {
 	var x startAdvice
 	switch {
 	case f.Code == finding.ZeroTail:
-		if a.Kind == replica.BadChecksum { // the zeros begin inside it
+		if a.Kind == anomaly.BadChecksum { // the zeros begin inside it
 			a = *v.zeros
 		}
 		x = v.zeroTailFate(a)

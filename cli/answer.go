@@ -7,6 +7,7 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -21,7 +22,7 @@ type verbOutput struct {
 	// judged is set if the summary counts divergences, losses and findings.
 	judged bool
 	// bits returns the exit bits of a partition. It is called once for each partition, before the other functions.
-	bits func(*incident.Partition) verdict.Status
+	bits func(*model.Partition) verdict.Status
 	// givesVerdict is set if the verdict gives the exit code and a line of JSON. narrow, unless nil, replaces that verdict
 	// by the one on a narrower question.
 	givesVerdict bool
@@ -29,7 +30,7 @@ type verbOutput struct {
 	// whole writes JSON lines about the inputs as a whole; may be nil.
 	whole func(*report.JSON)
 	// lines writes a partition's JSON lines, except its errors.
-	lines func(*report.JSON, *incident.Partition)
+	lines func(*report.JSON, *model.Partition)
 	// later runs after the last partition and before end and print; may be nil.
 	later func()
 	// end writes JSON lines about all partitions together, before the summary; may be nil.
@@ -38,7 +39,7 @@ type verbOutput struct {
 	question     func() runbook.Question
 	hasStepLines bool
 	// text starts the text output. add is then called for each partition, and print once at the end.
-	text func() (add func(*incident.Partition), print func() error)
+	text func() (add func(*model.Partition), print func() error)
 }
 
 // loadInputs reads the files that the request names, and discovers the PATHs.
@@ -162,7 +163,7 @@ func (s *session) endJSON(ctx context.Context, j *report.JSON, judged bool) erro
 }
 
 // endQuiet goes through all partitions for the exit code alone.
-func (s *session) endQuiet(ctx context.Context, bits func(*incident.Partition) verdict.Status) error {
+func (s *session) endQuiet(ctx context.Context, bits func(*model.Partition) verdict.Status) error {
 	for p := range s.partitions(ctx, bits) {
 		s.app.ComplainAll(p.Errors)
 	}

@@ -23,7 +23,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // Main runs kafsck with args (without the program's name) and returns its exit
@@ -133,7 +133,7 @@ func failedJSON(a *console.App, cmd *cobra.Command, err error) {
 	if f, ok := errors.AsType[*exit.Failure](err); ok {
 		j.Steps(f.Steps)
 	}
-	j.Summary(&report.Scope{Errors: len(a.Unread) + 1}, exitCodeOf(a, err), false)
+	j.Summary(&page.Scope{Errors: len(a.Unread) + 1}, exitCodeOf(a, err), false)
 }
 
 // exitCodeOf is the exit code of a run that ended with err.

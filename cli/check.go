@@ -13,10 +13,13 @@ import (
 	"kafsck/cli/shard"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/diagnosis"
+	"kafsck/report/page"
 )
 
 // checkOptions are the flags of kafsck check.
@@ -26,14 +29,14 @@ type checkOptions struct {
 }
 
 // levelFlag is --level.
-type levelFlag report.Level
+type levelFlag page.Level
 
 func (f *levelFlag) String() string { return string(*f) }
 func (f *levelFlag) Type() string   { return "LEVEL" }
 
 func (f *levelFlag) Set(s string) error {
-	switch l := report.Level(parse.Word(s)); l {
-	case report.LevelFiles, report.LevelBatches, report.LevelRecords:
+	switch l := page.Level(parse.Word(s)); l {
+	case page.LevelFiles, page.LevelBatches, page.LevelRecords:
 		*f = levelFlag(l)
 		return nil
 	}
@@ -41,7 +44,7 @@ func (f *levelFlag) Set(s string) error {
 }
 
 func newCheckCommand(a *console.App) *cobra.Command {
-	o := &checkOptions{level: levelFlag(report.LevelBatches)}
+	o := &checkOptions{level: levelFlag(page.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "check PATH...",
 		Short: "Find damage in logs, indexes, checkpoints and log directories",
@@ -82,15 +85,15 @@ func checkCase(ctx context.Context, a *console.App, r *request.Request, c *logdi
 	if opt.RemoteSegments, err = r.Remote.Read(a, c); err != nil {
 		return err
 	}
-	level := report.Level(o.level)
-	if err := input.RefuseBundles(c, "--level records"); err != nil && level == report.LevelRecords {
+	level := page.Level(o.level)
+	if err := input.RefuseBundles(c, "--level records"); err != nil && level == page.LevelRecords {
 		return err
 	}
 	opt.Release = r.Kafka
 	opt.Files, opt.Tell = true, true
-	opt.Compare, opt.FilesOnly = level != report.LevelFiles, level == report.LevelFiles
-	opt.Records = level == report.LevelRecords
-	opt.Transactions = level != report.LevelFiles
+	opt.Compare, opt.FilesOnly = level != page.LevelFiles, level == page.LevelFiles
+	opt.Records = level == page.LevelRecords
+	opt.Transactions = level != page.LevelFiles
 	opt.NowMs = time.Now().UnixMilli()
 	opt.RetentionAtMs = presentMs(c)
 	s, err := openCase(ctx, a, r, c, &r.Input, opt)
@@ -119,8 +122,8 @@ func checkOutput(s *session, q shard.Question) verbOutput {
 			s.app.Fail(question.FindingStatus(later))
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
-		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Check{Paths: s.paths, Scope: &s.scope, Level: q.Level}
+		text: func() (func(*model.Partition), func() error) {
+			t := &diagnosis.Check{Paths: s.paths, Scope: &s.scope, Level: q.Level}
 			t.Notes(s.c.Notes)
 			t.Errors(s.errors())
 			t.Findings("", s.findings)

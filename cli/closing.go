@@ -6,7 +6,7 @@ import (
 	"kafsck/cli/earlier"
 	"kafsck/cli/folder"
 	"kafsck/cli/statement"
-	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 )
@@ -32,7 +32,7 @@ func (s *session) checkClosing(ctx context.Context) error {
 		return err
 	}
 	// The groups are read only if a plan has a reset.
-	commits := func(topic string, partition int32) []incident.Commit {
+	commits := func(topic string, partition int32) []topics.Commit {
 		return s.inc.Groups(ctx).Positions(topic, partition)
 	}
 	for _, p := range s.paths.Applied {

@@ -12,7 +12,7 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/restorer"
 	"kafsck/cli/statement"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -106,7 +106,7 @@ func describeEmptyDisk(ctx context.Context, a *console.App, r *request.Request) 
 
 // isLeftToLeader reports whether an error only names directories that the start fetches from a running leader, as after a move.
 func (s *session) isLeftToLeader(e logdir.PathError) bool {
-	missing, isMissing := errors.AsType[*incident.NoDirectoryError](e.Err)
+	missing, isMissing := errors.AsType[*model.NoDirectoryError](e.Err)
 	if !isMissing || s.question == nil || s.isUnanswered {
 		return false
 	}
@@ -132,7 +132,7 @@ func (s *session) refuseBesideBootstrap() error {
 	return nil
 }
 
-func questionAbout(cl *incident.Cluster, b *logdir.Broker) *restorecall.Question {
+func questionAbout(cl *model.Cluster, b *logdir.Broker) *restorecall.Question {
 	q := &restorecall.Question{ClusterID: cl.ID, Broker: b.ID, Starts: map[string]int64{}}
 	for _, d := range b.Dirs {
 		for _, p := range d.Partitions {

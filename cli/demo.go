@@ -24,7 +24,7 @@ import (
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // demoName is what the embedded directories are called in the demo's commands.
@@ -114,7 +114,7 @@ func printDemo(ctx context.Context, a *console.App, r *request.Request) error {
 	if a.JSON {
 		return demoJSON(ctx, a, r, acks)
 	}
-	d := &report.Demo{}
+	d := &inventory.Demo{}
 	d.Story(demoStory)
 	for _, step := range demoSteps(r) {
 		c, err := demoCase()

@@ -14,11 +14,13 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/diagnosis"
 )
 
 type diffOptions struct {
@@ -101,7 +103,7 @@ func diffCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	}
 	if o.records > 0 && !a.Quiet {
 		schemas := browserSchemas{}.orFound(ctx, a, c)
-		s.diffRecords = &report.DiffRecords{Paths: s.paths, Limit: int64(o.records), Schemas: schemas.registry, Normal: s.paths.Proof || len(s.inc.Refs()) == 1}
+		s.diffRecords = &diagnosis.DiffRecords{Paths: s.paths, Limit: int64(o.records), Schemas: schemas.registry, Normal: s.paths.Proof || len(s.inc.Refs()) == 1}
 	}
 	return s.answer(ctx, shard.Question{Verb: "diff"})
 }
@@ -110,14 +112,14 @@ func diffOutput(s *session, _ shard.Question) verbOutput {
 	return verbOutput{
 		verb: "diff", judged: true, question: asks("diff"), hasStepLines: true,
 		bits: verdict.DiffStatus,
-		lines: func(j *report.JSON, p *incident.Partition) {
+		lines: func(j *report.JSON, p *model.Partition) {
 			j.Ruling(p)
 			j.Divergences(p)
 		},
-		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Diff{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale(), Records: s.diffRecords}
+		text: func() (func(*model.Partition), func() error) {
+			t := &diagnosis.Diff{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale(), Records: s.diffRecords}
 			t.OnTerminal = console.IsTerminal(s.app.RawOut)
-			add := func(p *incident.Partition) {
+			add := func(p *model.Partition) {
 				if s.diffRecords == nil {
 					narrate.DropKeys(p)
 				}

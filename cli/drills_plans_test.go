@@ -12,7 +12,7 @@ import (
 	"kafsck/cli/repairrun"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Broker 8 is down and damaged. Broker 7 runs, and the plan offers it batches that need confirmation.
@@ -81,12 +81,12 @@ func TestPlanWritesCommitBesideDivergedReplica(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "plan.json")
 	kafsck("repair", "plan", "--out", file, drillWithout(t, "commit-and-diverged"))
-	plan, err := repairrun.ReadPlan(file)
+	p, err := repairrun.ReadPlan(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !slices.ContainsFunc(plan.AfterCrash.Transactions, func(x repair.CrashTxn) bool { return x.First == 92 && x.Committed() && x.EndedBy == repair.ByPlan }) {
-		t.Errorf("the transactions are %v", plan.AfterCrash.Transactions)
+	if !slices.ContainsFunc(p.AfterCrash.Transactions, func(x plan.CrashTxn) bool { return x.First == 92 && x.Committed() && x.EndedBy == plan.ByPlan }) {
+		t.Errorf("the transactions are %v", p.AfterCrash.Transactions)
 	}
 }
 

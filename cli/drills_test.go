@@ -12,7 +12,7 @@ import (
 
 	"kafsck/cli/repairrun"
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // TestStepsOnRecordedDrills gives the verdict the first evidence of drills whose steps had been wrong.
@@ -241,11 +241,11 @@ func TestExportCoversPlannedTruncations(t *testing.T) {
 		}
 		file := filepath.Join(t.TempDir(), "plan.json")
 		kafsck("repair", "plan", "--out", file, dir)
-		plan, err := repairrun.ReadPlan(file)
+		p, err := repairrun.ReadPlan(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		truncations := slices.DeleteFunc(plan.Actions, func(a repair.Action) bool { return a.Kind != repair.Truncate })
+		truncations := slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return a.Kind != plan.Truncate })
 		if len(truncations) == 0 {
 			t.Errorf("%s: nothing is truncated", recording)
 		}

@@ -13,10 +13,10 @@ import (
 	"kafsck/cli/request"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
-var valueFormatHelp = "how keys and values are shown: " + words.Join(report.ValueFormats, ", ") + "; in JSON, text adds keyText and valueText"
+var valueFormatHelp = "how keys and values are shown: " + words.Join(dumptext.ValueFormats, ", ") + "; in JSON, text adds keyText and valueText"
 
 type dumpOptions struct {
 	dump.Options
@@ -27,7 +27,7 @@ type dumpOptions struct {
 }
 
 func newDumpCommand(a *console.App) *cobra.Command {
-	o := &dumpOptions{Options: dump.Options{Values: dump.ValueFormat(report.ValueAuto)}}
+	o := &dumpOptions{Options: dump.Options{Values: dump.ValueFormat(dumptext.ValueAuto)}}
 	cmd := &cobra.Command{
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",

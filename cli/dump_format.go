@@ -12,7 +12,7 @@ import (
 	"kafsck/cli/dumpcompat"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // dumpFormats are the values of --format.
@@ -103,6 +103,6 @@ func addDumpLogFlags(k *dumpcompat.Options, flags *pflag.FlagSet) {
 	flags.BoolVar(&k.Metadata, "cluster-metadata-decoder", false, only+"records of __cluster_metadata as JSON")
 	flags.BoolVar(&k.Remote, "remote-log-metadata-decoder", false, only+"records of __remote_log_metadata as text")
 	flags.BoolVar(&k.Share, "share-group-state-decoder", false, only+"records of __share_group_state as JSON")
-	flags.StringVar(&k.KeyDecoder, "key-decoder-class", dumpcompat.DecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes keys")
-	flags.StringVar(&k.ValueDecoder, "value-decoder-class", dumpcompat.DecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes values")
+	flags.StringVar(&k.KeyDecoder, "key-decoder-class", dumpcompat.DecoderPackage+string(dumptext.StringDecoder), only+"`CLASS` that decodes keys")
+	flags.StringVar(&k.ValueDecoder, "value-decoder-class", dumpcompat.DecoderPackage+string(dumptext.StringDecoder), only+"`CLASS` that decodes values")
 }

@@ -20,7 +20,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // shown are the types, kinds and offsets of lines.
@@ -169,7 +169,7 @@ func TestDumpFailedReads(t *testing.T) {
 		var out, errs bytes.Buffer
 		a := &console.App{Stdout: &out, Stderr: &errs, JSON: asJSON}
 		c, _ := logdir.DiscoverFS(rofstest.Fault(rofs.FromFS(files), fault), "x", logdir.Options{})
-		d := dump.New(a, &dump.Options{Records: true, Indexes: true, Values: dump.ValueFormat(report.ValueAuto)})
+		d := dump.New(a, &dump.Options{Records: true, Indexes: true, Values: dump.ValueFormat(dumptext.ValueAuto)})
 		d.DumpCase(context.Background(), c)
 		if err := d.Finish(context.Background()); err != nil {
 			t.Fatal(err)
@@ -249,7 +249,7 @@ func TestDumpStopsWhenNobodyReads(t *testing.T) {
 		for _, failure := range []error{syscall.EPIPE, syscall.ENOSPC} {
 			w := &failingWriter{room: 1000, err: failure}
 			a := &console.App{Stdout: w, Stderr: &bytes.Buffer{}, JSON: asJSON}
-			err := dump.Run(context.Background(), a, []string{dir}, &dump.Options{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
+			err := dump.Run(context.Background(), a, []string{dir}, &dump.Options{Records: true, Values: dump.ValueFormat(dumptext.ValueAuto)})
 			if want := failure != syscall.EPIPE; errors.Is(err, failure) != want {
 				t.Errorf("json %t, %v: got %v", asJSON, failure, err)
 			}

@@ -23,7 +23,8 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/dumptext"
+	"kafsck/report/page"
 )
 
 // TestOneUnreadableFileOfAThousand: of a log directory with a thousand partitions one file
@@ -51,7 +52,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 	}
 	verbs := map[string]func(a *console.App, c *logdir.Case) error{
 		"check": func(a *console.App, c *logdir.Case) error {
-			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, &checkOptions{level: levelFlag(report.LevelBatches), failOn: finding.Warning}, incident.Options{})
+			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, &checkOptions{level: levelFlag(page.LevelBatches), failOn: finding.Warning}, incident.Options{})
 		},
 		"triage": func(a *console.App, c *logdir.Case) error {
 			return verdictCase(context.Background(), a, &request.Request{Paths: []string{"x"}}, c, &verdictOptions{failOn: finding.Warning}, incident.Options{})
@@ -61,7 +62,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 		},
 		"dump": func(a *console.App, c *logdir.Case) error {
 			defer c.Close()
-			d := dump.New(a, &dump.Options{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
+			d := dump.New(a, &dump.Options{Records: true, Values: dump.ValueFormat(dumptext.ValueAuto)})
 			d.DumpCase(context.Background(), c)
 			return d.Finish(context.Background())
 		},

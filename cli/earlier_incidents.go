@@ -10,6 +10,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/internal/formats/knownfile"
 )
 
 // findIncidents looks for the folders of this cluster's incidents in the directory that the steps write to, or beside
@@ -52,7 +53,7 @@ func (s *session) findIncidents(opt *incident.Options) (name string, open bool, 
 			if !s.app.Quiet {
 				s.app.Complain("note: the losses of the closed incident %s count as known", f.Path)
 			}
-			opt.Known = cmp.Or(opt.Known, new(incident.KnownList))
+			opt.Known = cmp.Or(opt.Known, new(knownfile.List))
 			if !slices.Contains(r.Known, f.Path) {
 				err = cmp.Or(err, r.State(statement.Known, f.Path))
 			}
@@ -63,7 +64,7 @@ func (s *session) findIncidents(opt *incident.Options) (name string, open bool, 
 }
 
 // addPastOf adds the incidents beside a folder that were closed before it began.
-func (s *session) addPastOf(own *folder.Folder, known *incident.KnownList) error {
+func (s *session) addPastOf(own *folder.Folder, known *knownfile.List) error {
 	known.Folder = own.Path
 	known.BeganMs = own.Rounds[0].Moment.TimeMs
 	list := folder.Siblings(own.Path, own.ClusterID)

@@ -13,9 +13,11 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/diagnosis"
 )
 
 type epochsOptions struct {
@@ -73,8 +75,8 @@ func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	}
 	defer s.close()
 	s.notUsed(s.inc.MissingPartitions())
-	var e *incident.Epochs // of the current partition
-	bits := func(p *incident.Partition) verdict.Status {
+	var e *model.Epochs // of the current partition
+	bits := func(p *model.Partition) verdict.Status {
 		e = p.Epochs()
 		for _, failed := range e.Errors {
 			same := func(x logdir.PathError) bool { return x.Path == failed.Path }
@@ -89,10 +91,10 @@ func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	}
 	return s.writeOutput(ctx, verbOutput{
 		verb: "epochs", bits: bits,
-		lines: func(j *report.JSON, p *incident.Partition) { j.Epochs(p, e) },
-		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Epochs{Paths: s.paths, Scope: &s.scope, All: o.all || s.paths.Full, Width: columns(a.RawOut), ASCII: o.ascii || !utf8Locale()}
-			return func(p *incident.Partition) { t.Add(p, e) }, func() error { s.explainErrors(); return t.Print(a.Stdout) }
+		lines: func(j *report.JSON, p *model.Partition) { j.Epochs(p, e) },
+		text: func() (func(*model.Partition), func() error) {
+			t := &diagnosis.Epochs{Paths: s.paths, Scope: &s.scope, All: o.all || s.paths.Full, Width: columns(a.RawOut), ASCII: o.ascii || !utf8Locale()}
+			return func(p *model.Partition) { t.Add(p, e) }, func() error { s.explainErrors(); return t.Print(a.Stdout) }
 		},
 	})
 }

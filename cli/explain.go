@@ -20,7 +20,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/report"
+	"kafsck/report/diagnosis"
 )
 
 func newExplainCommand(a *console.App) *cobra.Command {
@@ -121,7 +121,7 @@ func explainCode(a *console.App, codes []check.Code, terms []explain.Term) error
 	}
 	err := writeTerms(a, text, false)
 	for _, c := range codes {
-		err = errors.Join(err, report.Explain(a.Stdout, c))
+		err = errors.Join(err, diagnosis.Explain(a.Stdout, c))
 	}
 	return err
 }
@@ -158,7 +158,7 @@ func listCodes(a *console.App, all bool) error {
 	if a.Quiet || a.JSON {
 		return writeCodesJSON(a, check.Codes(), terms)
 	}
-	if err := report.ListCodes(a.Stdout, check.Codes()); err != nil || !all {
+	if err := diagnosis.ListCodes(a.Stdout, check.Codes()); err != nil || !all {
 		return err
 	}
 	return writeTerms(a, explain.List(), true)

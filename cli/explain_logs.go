@@ -15,7 +15,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 	"kafsck/serverlog"
 )
 
@@ -99,7 +99,7 @@ func explainLogs(a *console.App, r *request.Request, command string, logs []*ser
 		j.Line(explain.TruncationOf(t))
 	}
 	j.Steps(next)
-	j.Summary(&report.Scope{}, a.Bits, false)
+	j.Summary(&page.Scope{}, a.Bits, false)
 	return j.Err()
 }
 

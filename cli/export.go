@@ -22,7 +22,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/inventory"
 	"kafsck/segment"
 )
 
@@ -238,7 +238,7 @@ func exportCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		// The steps believe only what the file has. One in CSV or without values is refused here, and saves nothing.
 		source.Written = func() { _ = s.readExport(o.Out, t.Saved) }
 	}
-	source.Decide = func(text *report.Export) {
+	source.Decide = func(text *inventory.Export) {
 		s.scope = text.Scope // it has counted the partitions
 		text.Scope.Answer = s.decide(text.Question())
 	}

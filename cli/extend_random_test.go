@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // storedBatch is an intact batch, read without the product's decoders.
@@ -143,18 +143,18 @@ func checkRandomCuts(t *testing.T, cluster string, seed uint64, partitions ...st
 		}
 		held[name] = slices.Concat(replicasOf(t, cluster, name)...)
 	}
-	var plan *repair.Plan
+	var p *plan.Plan
 	if seed%2 == 0 {
-		plan, _ = planAndApply(t, []string{cluster}, "--in-place")
+		p, _ = planAndApply(t, []string{cluster}, "--in-place")
 	} else {
 		var file string
-		plan, file = planOn(t, []string{collectWithTails(t, cluster)})
+		p, file = planOn(t, []string{collectWithTails(t, cluster)})
 		applyPatches(t, file, cluster)
 	}
-	after := plan.AfterCrash
+	after := p.AfterCrash
 	t.Logf("transactions %+v, stale ids %+v", after.Transactions, after.StaleIDs)
-	if len(after.Unextended) > 0 || slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Confirm }) || len(plan.Left) > 0 {
-		t.Errorf("unextended %+v, unconfirmed %+v, left %+v", after.Unextended, plan.Unconfirmed(), plan.Left)
+	if len(after.Unextended) > 0 || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Confirm }) || len(p.Left) > 0 {
+		t.Errorf("unextended %+v, unconfirmed %+v, left %+v", after.Unextended, p.Unconfirmed(), p.Left)
 	}
 	for _, name := range partitions {
 		replicas := replicasOf(t, cluster, name)
@@ -176,8 +176,8 @@ func checkRandomCuts(t *testing.T, cluster string, seed uint64, partitions ...st
 		for _, b := range log {
 			got, ended := outcomes[b.base()]
 			want, known := truth[name][b.base()]
-			listed := slices.ContainsFunc(after.Transactions, func(x repair.CrashTxn) bool {
-				return fmt.Sprint(x.Topic, "-", x.Partition) == name && x.EndedBy != repair.ByPlan && x.ProducerID == b.producer() && x.First <= b.base()
+			listed := slices.ContainsFunc(after.Transactions, func(x plan.CrashTxn) bool {
+				return fmt.Sprint(x.Topic, "-", x.Partition) == name && x.EndedBy != plan.ByPlan && x.ProducerID == b.producer() && x.First <= b.base()
 			})
 			if ended && known && got != want || !ended && b.inTxn() && !b.marker() && !listed {
 				t.Errorf("%s: offset %d: ended %v, committed %v, really committed %v", name, b.base(), ended, got, want)

@@ -15,13 +15,13 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/rofstest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 var succeeds, anyVerdict = []int{0}, []int{0, 1, 2, 3}
 
 // planAndApply plans on the paths, and applies the plan if it has actions.
-func planAndApply(t *testing.T, paths []string, applyFlags ...string) (*repair.Plan, string) {
+func planAndApply(t *testing.T, paths []string, applyFlags ...string) (*plan.Plan, string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "plan.json")
 	runWith(t, anyVerdict, append([]string{"repair", "plan", "--out", file}, paths...)...)
@@ -29,7 +29,7 @@ func planAndApply(t *testing.T, paths []string, applyFlags ...string) (*repair.P
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := repair.Decode(data)
+	plan, err := plan.Decode(data)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -234,13 +234,13 @@ func TestExtendStopsAtAFork(t *testing.T) {
 		}
 		write(t, filepath.Join(dir, "leader-epoch-checkpoint"), fmt.Sprintf("0\n%d\n%s\n", len(epochs), strings.Join(epochs, "\n")))
 	}
-	plan, _ := planAndApply(t, []string{"--partition", "orders-1", power}, "--in-place")
+	p, _ := planAndApply(t, []string{"--partition", "orders-1", power}, "--in-place")
 	var ends []int64
 	for _, log := range replicasOf(t, power, "orders-1") {
 		ends = append(ends, log.end())
 	}
-	if want := []repair.Unextended{{Partition: "orders-1", Broker: 3, Reason: "forked"}}; !slices.Equal(ends, []int64{fork, fork, 2918}) || !slices.Equal(plan.AfterCrash.Unextended, want) {
-		t.Errorf("the logs end at %v; not extended: %v", ends, plan.AfterCrash.Unextended)
+	if want := []plan.Unextended{{Partition: "orders-1", Broker: 3, Reason: "forked"}}; !slices.Equal(ends, []int64{fork, fork, 2918}) || !slices.Equal(p.AfterCrash.Unextended, want) {
+		t.Errorf("the logs end at %v; not extended: %v", ends, p.AfterCrash.Unextended)
 	}
 }
 

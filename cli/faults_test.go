@@ -19,7 +19,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // TestFailedReads lets every operation on every file of a recording fail in
@@ -44,11 +44,11 @@ func TestFailedReads(t *testing.T) {
 			return lossCase(context.Background(), a, &request.Request{Verb: "loss", Paths: []string{"x"}}, c, &lossOptions{}, incident.Options{})
 		},
 		"check": func(a *console.App, c *logdir.Case) error {
-			o := &checkOptions{level: levelFlag(report.LevelRecords), failOn: finding.Warning}
+			o := &checkOptions{level: levelFlag(page.LevelRecords), failOn: finding.Warning}
 			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, o, incident.Options{})
 		},
 		"check files": func(a *console.App, c *logdir.Case) error {
-			o := &checkOptions{level: levelFlag(report.LevelFiles), failOn: finding.Warning}
+			o := &checkOptions{level: levelFlag(page.LevelFiles), failOn: finding.Warning}
 			return checkCase(context.Background(), a, &request.Request{Verb: "check", Paths: []string{"x"}}, c, o, incident.Options{})
 		},
 		"history": func(a *console.App, c *logdir.Case) error {

@@ -14,7 +14,7 @@ import (
 	"kafsck/cli/shard"
 	"kafsck/cli/statement"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/txns"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
@@ -222,7 +222,7 @@ func addMaxTimeoutFlag(f *pflag.FlagSet) {
 	if f.Lookup("server-properties") == nil {
 		f.Var(new(input.FileList), "server-properties", serverPropertiesHelp)
 	}
-	f.Var(new(durationFlag(incident.MaxTransactionTimeout)), string(statement.MaxTimeout), "the brokers' transaction.max.timeout.ms, as a `DURATION`")
+	f.Var(new(durationFlag(txns.MaxTransactionTimeout)), string(statement.MaxTimeout), "the brokers' transaction.max.timeout.ms, as a `DURATION`")
 }
 
 func addRemoteSegmentsFlag(f *pflag.FlagSet) {

@@ -14,11 +14,11 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 func newGrepCommand(a *console.App) *cobra.Command {
-	opt := grep.Options{Options: dump.Options{Values: dump.ValueFormat(report.ValueAuto)}}
+	opt := grep.Options{Options: dump.Options{Values: dump.ValueFormat(dumptext.ValueAuto)}}
 	hasPatternFlag := func() bool { return len(opt.Patterns)+len(opt.PatternFiles) > 0 }
 	cmd := &cobra.Command{
 		Use:        "grep PATTERN PATH...",

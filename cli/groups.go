@@ -14,13 +14,14 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/files/outfile"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/clients"
 )
 
 type groupsOptions struct {
@@ -34,7 +35,7 @@ type groupsOptions struct {
 // asOfFlag is --as-of: a time, or an offset in one partition of __consumer_offsets.
 type asOfFlag struct {
 	text      string
-	moment    incident.AsOf
+	moment    topics.AsOf
 	partition int32 // of __consumer_offsets, -1 not given
 }
 
@@ -42,7 +43,7 @@ func (f *asOfFlag) String() string { return f.text }
 func (f *asOfFlag) Type() string   { return "TIME|OFFSET|PARTITION:OFFSET" }
 
 func (f *asOfFlag) Set(s string) error {
-	f.text, f.moment, f.partition = s, incident.AsOf{}, -1
+	f.text, f.moment, f.partition = s, topics.AsOf{}, -1
 	offset := s
 	if p, rest, ok := strings.Cut(strings.TrimPrefix(s, "__consumer_offsets-"), ":"); ok {
 		if n, err := strconv.ParseInt(p, 10, 32); err == nil && n >= 0 {
@@ -140,7 +141,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	}
 	// Compare is set only after opening, because opening with it reports every partition that was not copied as an
 	// error.
-	var g *incident.Groups
+	var g *topics.Groups
 	var homes []int32
 	s.inc, g, homes = o.read(ctx, s.inc)
 	if ctx.Err() != nil {
@@ -161,7 +162,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	}
 	failed := slices.Concat(g.Errors, g.Shares.Errors)
 	s.scope.Errors += len(failed)
-	var gaps []incident.CommitGap
+	var gaps []topics.CommitGap
 	for p := range s.inc.MeetGroups(ctx, views) {
 		p.Errors = slices.DeleteFunc(p.Errors, func(e logdir.PathError) bool {
 			return slices.ContainsFunc(failed, func(known logdir.PathError) bool { return known.Path == e.Path })
@@ -191,7 +192,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		s.notUsed(o.groups.Unmatched("--group", found))
 	}
 	a.Fail(verdict.GroupsStatus(g, views, gaps))
-	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing, Gaps: gaps, Out: o.out,
+	x := &clients.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing, Gaps: gaps, Out: o.out,
 		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0, OnlyHomes: homes != nil, DeletedMs: deletedMs}
 	x.Notes = slices.Concat(incident.CoordinatorNotes(s.inc, views), incident.UnservedGroupNotes(s.inc, views))
 	if dir != nil {
@@ -221,8 +222,8 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 
 // read returns the groups at the requested moment, and the incident in which to judge them. If every named group is in
 // the partition of __consumer_offsets where it belongs, only those partitions are read, and homes lists them.
-func (o *groupsOptions) read(ctx context.Context, opened *incident.Incident) (inc *incident.Incident, g *incident.Groups, homes []int32) {
-	query := incident.GroupQuery{AsOf: o.asOf.moment, Counts: true, Follows: o.groupFilter()}
+func (o *groupsOptions) read(ctx context.Context, opened *incident.Incident) (inc *incident.Incident, g *topics.Groups, homes []int32) {
+	query := topics.GroupQuery{AsOf: o.asOf.moment, Counts: true, Follows: o.groupFilter()}
 	read := func() {
 		inc = opened.With(func(opt *incident.Options) {
 			opt.Compare = true
@@ -234,7 +235,7 @@ func (o *groupsOptions) read(ctx context.Context, opened *incident.Incident) (in
 	if len(o.groups) > 0 && !slices.ContainsFunc(o.groups, isPattern) && o.asOf.partition < 0 {
 		homes = opened.GroupHomes(o.groups)
 		read()
-		found := g.Views(incident.GroupFilter{Group: query.Follows, OffsetsPartition: -1})
+		found := g.Views(topics.GroupFilter{Group: query.Follows, OffsetsPartition: -1})
 		if len(opened.Clusters) == 1 && len(found) == len(lists.Distinct(slices.Clone(o.groups))) {
 			return inc, g, homes
 		}
@@ -245,7 +246,7 @@ func (o *groupsOptions) read(ctx context.Context, opened *incident.Incident) (in
 }
 
 // concerns reports whether a gap may hold commits of the requested groups. Unless the groups are named, every gap may.
-func (o *groupsOptions) concerns(gap incident.CommitGap, g *incident.Groups, views incident.GroupViews) bool {
+func (o *groupsOptions) concerns(gap topics.CommitGap, g *topics.Groups, views topics.GroupViews) bool {
 	return len(o.groups) == 0 || slices.ContainsFunc(o.groups, func(name string) bool { return isPattern(name) || g.MayKeep(gap, name, views) })
 }
 
@@ -259,8 +260,8 @@ func (o *groupsOptions) groupFilter() func(group string) bool {
 	return o.groups.Match
 }
 
-func (o *groupsOptions) filter(r *request.Request) incident.GroupFilter {
-	f := incident.GroupFilter{OffsetsPartition: o.asOf.partition, Group: o.groupFilter()}
+func (o *groupsOptions) filter(r *request.Request) topics.GroupFilter {
+	f := topics.GroupFilter{OffsetsPartition: o.asOf.partition, Group: o.groupFilter()}
 	if r.IsFiltered() {
 		f.Partition = r.Input.Selects
 	}
@@ -268,7 +269,7 @@ func (o *groupsOptions) filter(r *request.Request) incident.GroupFilter {
 }
 
 // onePartition refuses an --as-of offset if the groups are in different partitions of __consumer_offsets.
-func (o *groupsOptions) onePartition(views incident.GroupViews) error {
+func (o *groupsOptions) onePartition(views topics.GroupViews) error {
 	if !o.asOf.moment.Bounded || o.asOf.partition >= 0 {
 		return nil
 	}
@@ -283,10 +284,10 @@ func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 
 // missingGroups are groups asked for by name that were not found because their partition of
 // __consumer_offsets is not among the inputs.
-func (o *groupsOptions) missingGroups(inc *incident.Incident, g *incident.Groups, views incident.GroupViews) []string {
+func (o *groupsOptions) missingGroups(inc *incident.Incident, g *topics.Groups, views topics.GroupViews) []string {
 	var out []string
 	for _, name := range o.groups {
-		if isPattern(name) || slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Group == name }) {
+		if isPattern(name) || slices.ContainsFunc(views, func(v *topics.GroupView) bool { return v.Group == name }) {
 			continue
 		}
 		for _, cl := range inc.Clusters {
@@ -295,7 +296,7 @@ func (o *groupsOptions) missingGroups(inc *incident.Incident, g *incident.Groups
 			}
 		}
 	}
-	if n := o.asOf.partition; n >= 0 && !slices.ContainsFunc(g.Partitions, func(p *incident.InternalPartition) bool { return p.Number == n && p.From != nil }) {
+	if n := o.asOf.partition; n >= 0 && !slices.ContainsFunc(g.Partitions, func(p *topics.InternalPartition) bool { return p.Number == n && p.From != nil }) {
 		out = append(out, fmt.Sprintf("partition %d of __consumer_offsets is not among the inputs, or could not be read", n))
 	}
 	return out

@@ -14,12 +14,15 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/timeline"
 	"kafsck/serverlog"
 )
 
@@ -138,8 +141,8 @@ func historyCase(ctx context.Context, a *console.App, r *request.Request, c *log
 	}
 	s.notUsed(r.Input.Unmatched(c, input.MetadataPartitions(s.inc)...))
 	s.progress.Adjust(0, input.LogBytes(c, run.reads))
-	skew := incident.TimelineOptions{Skew: o.skew, FromMs: window.FromMs, ToMs: window.ToMs}
-	var line *incident.Timeline
+	skew := history.TimelineOptions{Skew: o.skew, FromMs: window.FromMs, ToMs: window.ToMs}
+	var line *history.Timeline
 	if o.all {
 		line = s.inc.NewTimeline(run.histories, skew)
 	}
@@ -148,7 +151,7 @@ func historyCase(ctx context.Context, a *console.App, r *request.Request, c *log
 	}
 	s.paths.Proof = s.paths.Proof || o.limitGiven
 	s.scope.HotCopies = s.inc.HotCopies
-	t := &report.History{Paths: s.paths, Scope: &s.scope, Histories: run.histories, Limit: o.limit, Churn: o.churn}
+	t := &timeline.History{Paths: s.paths, Scope: &s.scope, Histories: run.histories, Limit: o.limit, Churn: o.churn}
 	for _, f := range opt.ServerLogs {
 		if i := slices.IndexFunc(f.Events, func(e serverlog.Event) bool { return e.Kind == serverlog.TruncatedFully }); i >= 0 && !o.all {
 			e := f.Events[i]
@@ -158,7 +161,7 @@ func historyCase(ctx context.Context, a *console.App, r *request.Request, c *log
 	}
 	var failed []logdir.PathError
 	if o.all || len(run.elections.Needed) > 0 {
-		add := func(p *incident.Partition) verdict.Status { return run.elections.Add(s.scope.Closing.Reopen(p)) }
+		add := func(p *model.Partition) verdict.Status { return run.elections.Add(s.scope.Closing.Reopen(p)) }
 		for p := range s.partitions(ctx, add) {
 			read := len(p.Errors)
 			t.Add(p)
@@ -184,12 +187,12 @@ func historyCase(ctx context.Context, a *console.App, r *request.Request, c *log
 		a.Fail(verdict.MetadataStatus(h))
 	}
 	a.Fail(verdict.StatusOf(false, verdict.CrashesOf(run.histories).Open()))
-	var rows *report.Timeline
+	var rows *timeline.Timeline
 	if line != nil {
 		line.ServerLogs(ctx)
-		rows = &report.Timeline{Events: line.Events(), Options: skew, Limit: o.limit}
+		rows = &timeline.Timeline{Events: line.Events(), Options: skew, Limit: o.limit}
 		for _, id := range skew.Skewed() {
-			if !slices.ContainsFunc(rows.Events, func(e incident.TimelineEvent) bool { return e.ClockOf == id }) {
+			if !slices.ContainsFunc(rows.Events, func(e history.TimelineEvent) bool { return e.ClockOf == id }) {
 				line.Notes = append(line.Notes, fmt.Sprintf("--skew for %d has no effect, because no time shown comes from the clock of broker or controller %d", id, id))
 			}
 		}
@@ -224,7 +227,7 @@ func historyCase(ctx context.Context, a *console.App, r *request.Request, c *log
 }
 
 // window returns the selected period. A time without a year or a day is completed from the end of the metadata.
-func (o *historyOptions) window(inc *incident.Incident) (w incident.HistoryOptions, err error) {
+func (o *historyOptions) window(inc *incident.Incident) (w history.HistoryOptions, err error) {
 	near := time.Now()
 	for _, cl := range inc.Clusters {
 		if cl.State != nil && cl.State.EndTimeMs > 0 {
@@ -258,7 +261,7 @@ type historyRun struct {
 	app       *console.App
 	req       *request.Request
 	o         *historyOptions
-	histories []*incident.History
+	histories []*history.History
 	elections *verdict.Elections // nil until the metadata are read
 }
 
@@ -303,7 +306,7 @@ func (r *historyRun) checkSelection() error {
 }
 
 // lines writes the JSON lines.
-func (r *historyRun) lines(j *report.JSON, rows *report.Timeline) {
+func (r *historyRun) lines(j *report.JSON, rows *timeline.Timeline) {
 	for _, h := range r.histories {
 		j.MetadataCopies(h)
 		j.Errors(h.Errors)

@@ -9,7 +9,7 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/shard"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/steps"
@@ -26,7 +26,7 @@ func TestLateFailureReachesEveryOutput(t *testing.T) {
 		s := sessionOn(t, a, "", dir)
 		x := verdictOutput(s, shard.Question{FailOn: finding.Warning})
 		count := len(s.inc.Refs())
-		x.bits = func(*incident.Partition) verdict.Status {
+		x.bits = func(*model.Partition) verdict.Status {
 			if count--; count == 0 {
 				sure(0, os.RemoveAll(dir+"/payments-1"))
 				put(dir+"/payments-1", "no directory")

@@ -12,11 +12,13 @@ import (
 	"kafsck/cli/shard"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/diagnosis"
 )
 
 type lossOptions struct {
@@ -90,7 +92,7 @@ func lossOutput(s *session, q shard.Question) verbOutput {
 	var unserved []finding.Finding
 	return verbOutput{
 		verb: "loss", judged: true, givesVerdict: true, question: asks("loss"), hasStepLines: true,
-		bits: func(p *incident.Partition) verdict.Status { return v.Add(p).Status },
+		bits: func(p *model.Partition) verdict.Status { return v.Add(p).Status },
 		narrow: func(closing *verdict.Closing) *verdict.Case {
 			ending := s.ending(unserved)
 			ending.Closing = closing
@@ -101,13 +103,13 @@ func lossOutput(s *session, q shard.Question) verbOutput {
 			s.scope.AddFindings(unserved)
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, unserved) },
-		lines: func(j *report.JSON, p *incident.Partition) {
+		lines: func(j *report.JSON, p *model.Partition) {
 			j.Ruling(p)
 			j.Losses(p)
-			j.Missed(p, (*incident.Missed).MayBeLeadersLoss)
+			j.Missed(p, (*model.Missed).MayBeLeadersLoss)
 		},
-		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Losses{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale()}
+		text: func() (func(*model.Partition), func() error) {
+			t := &diagnosis.Losses{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale()}
 			t.Notes(s.c.Notes)
 			printTo := func(w io.Writer) error {
 				t.Notes(append(s.inc.LaterNotes(), s.changes()...))
@@ -120,8 +122,8 @@ func lossOutput(s *session, q shard.Question) verbOutput {
 			}
 			// The rows cannot say what the inputs lack, or that a broker must not start, so the summary stays.
 			s.paths.ByPartition = false
-			rows := report.NewLossCSV(s.app.Stdout)
-			add := func(p *incident.Partition) {
+			rows := diagnosis.NewLossCSV(s.app.Stdout)
+			add := func(p *model.Partition) {
 				t.Add(p)
 				rows.Add(p)
 			}

@@ -8,10 +8,11 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 func newLsCommand(a *console.App) *cobra.Command {
@@ -49,7 +50,7 @@ func lsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.C
 		return err
 	}
 	defer s.close()
-	bits := func(*incident.Partition) verdict.Status { return 0 }
+	bits := func(*model.Partition) verdict.Status { return 0 }
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("ls")
@@ -64,7 +65,7 @@ func lsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.C
 	case a.Quiet:
 		return s.endQuiet(ctx, bits)
 	}
-	t := &report.Listing{Case: s.c, Scope: &s.scope, Paths: s.paths}
+	t := &inventory.Listing{Case: s.c, Scope: &s.scope, Paths: s.paths}
 	if !r.Full {
 		t.Width = console.TerminalWidth(a.RawOut)
 	}

@@ -22,7 +22,7 @@ import (
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/formats/receipt"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // This file has what the operator does on the nodes and on the running cluster.
@@ -239,7 +239,7 @@ func (o *operator) restoreNothing(s steps.Step) {
 				o.decline(&r, line)
 			}
 		}
-		var plan repair.Plan
+		var plan plan.Plan
 		if json.Unmarshal([]byte(contentOf(file)), &plan) == nil && plan.AfterCrash != nil {
 			for _, reset := range plan.AfterCrash.Resets {
 				noteGroup(&r, groupreset.ReaderOf(reset))

@@ -15,6 +15,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // readingCommands returns each command that reads log directories without a terminal, with its required arguments.
@@ -143,8 +144,8 @@ func TestBuildGivesTheActionsOfTheCommand(t *testing.T) {
 	defer c.Close()
 	got := sure(repair.Build(t.Context(), incident.Open(c, incident.Options{Files: true}), repair.BuildOptions{}))
 	_, out, _ := kafsck("repair", "plan", "--json", disks)
-	want := typedLines[repair.Plan](t, out, "repair-plan")[0]
-	isSame := func(a, b repair.Action) bool {
+	want := typedLines[plan.Plan](t, out, "repair-plan")[0]
+	isSame := func(a, b plan.Action) bool {
 		return a.Kind == b.Kind && a.Dir == b.Dir && len(a.Edits) == len(b.Edits)
 	}
 	if len(want.Actions) == 0 || !slices.EqualFunc(got.Actions, want.Actions, isSame) {

@@ -11,7 +11,7 @@ import (
 
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // The clients of these recordings saw the duplicates, the uncopied records and the partial transactions that are listed here.
@@ -78,14 +78,14 @@ func TestThePlanAndTheReportKnowOfPipelines(t *testing.T) {
 	copies, out := fixture.Unpack(t, "pipelines/dead-disk"), t.TempDir()
 	kafsck("repair", "plan", "--out", out+"/plan.json", copies)
 	kafsck("report", "--out", out+"/report.md", copies)
-	var plan repair.Plan
+	var p plan.Plan
 	text, _ := os.ReadFile(out + "/plan.json")
-	if err := json.Unmarshal(text, &plan); err != nil {
+	if err := json.Unmarshal(text, &p); err != nil {
 		t.Fatal(err)
 	}
 	// The copier's position in orders-1 is inside the log. Only its lost output takes it back.
-	if want := (repair.GroupReset{Group: "copier", Topic: "orders", Partition: 1, Offset: 401}); !slices.Contains(plan.AfterCrash.Resets, want) {
-		t.Errorf("got the resets %+v, want %+v among them", plan.AfterCrash.Resets, want)
+	if want := (plan.GroupReset{Group: "copier", Topic: "orders", Partition: 1, Offset: 401}); !slices.Contains(p.AfterCrash.Resets, want) {
+		t.Errorf("got the resets %+v, want %+v among them", p.AfterCrash.Resets, want)
 	}
 	if text, _ = os.ReadFile(out + "/report.md"); !strings.Contains(string(text), "213–214") {
 		t.Error("the report lacks the records of a partial transaction")

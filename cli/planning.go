@@ -10,7 +10,7 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/repairrun"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -18,7 +18,13 @@ import (
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair"
+	"kafsck/repair/adopt"
+	"kafsck/repair/assemble"
+	"kafsck/repair/epochfile"
+	"kafsck/repair/plan"
+	"kafsck/repair/reinstate"
 	"kafsck/report"
+	"kafsck/report/repairs"
 )
 
 // planning tracks progress and failed reads while repair plan or salvage makes a plan.
@@ -31,7 +37,7 @@ type planning struct {
 func (s *session) planning() *planning { return &planning{s: s, hashing: &console.Progress{}} }
 
 // seen records a partition that was judged.
-func (p *planning) seen(x *incident.Partition) {
+func (p *planning) seen(x *model.Partition) {
 	x.Facts = verdict.FactsOf(x)
 	p.s.scope.Add(x, verdict.AbsentBrokers(x))
 	if p.unread = append(p.unread, x.Errors...); len(x.Errors) > 0 {
@@ -79,7 +85,7 @@ func (p *planning) print(ctx context.Context, verb string, lines func(*report.JS
 }
 
 // printPlan writes a repair plan and its steps. The plan's file must exist by now, so that no step takes its name.
-func (p *planning) printPlan(ctx context.Context, t *report.RepairPlan) error {
+func (p *planning) printPlan(ctx context.Context, t *repairs.RepairPlan) error {
 	answer := p.s.decide(t.Question())
 	return p.print(ctx, "repair plan", func(j *report.JSON) {
 		j.RepairPlan(t.Plan)
@@ -101,7 +107,7 @@ func (p *planning) printSteps(ctx context.Context, why string, list steps.List) 
 }
 
 // askFor prints the collections that a plan needs. out and flags are those of this run.
-func (p *planning) askFor(ctx context.Context, need *repair.NeedDetail, out string, flags []string) error {
+func (p *planning) askFor(ctx context.Context, need *assemble.NeedDetail, out string, flags []string) error {
 	p.s.app.Fail(exit.Refused)
 	again := repairrun.WithNewBundles(p.again(out, flags), p.s.paths.Inputs, need)
 	return p.printSteps(ctx, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, again, append(flags, "--out", out)...))
@@ -117,15 +123,15 @@ func (p *planning) again(out string, flags []string) string {
 
 // planFailed adds the exit code to an error that prevented a plan.
 func planFailed(err error) error {
-	if errors.As(err, new(*repair.Unnamed)) || errors.As(err, new(*repair.Uncut)) || errors.As(err, new(*repair.NeedRelease)) {
+	if errors.As(err, new(*plan.Unnamed)) || errors.As(err, new(*repair.Uncut)) || errors.As(err, new(*repair.NeedRelease)) {
 		return exit.Usagef("%s", err)
 	}
 	if x, ok := errors.AsType[*repair.NeedTails](err); ok {
 		return exit.Refusedf("%w. Run kafsck on the folder of bundles to get the collect commands", x)
 	}
-	_, unsafe := errors.AsType[*repair.Refused](err)
-	_, early := errors.AsType[*repair.NotReady](err)
-	if _, running := errors.AsType[*repair.Running](err); running || unsafe || early || repair.Changed(err) || errors.Is(err, manifest.ErrChanging) {
+	_, unsafe := errors.AsType[*reinstate.Refused](err)
+	_, early := errors.AsType[*adopt.NotReady](err)
+	if _, running := errors.AsType[*assemble.Running](err); running || unsafe || early || epochfile.Changed(err) || errors.Is(err, manifest.ErrChanging) {
 		return &exit.Failure{Bits: exit.Refused, Err: err}
 	}
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}

@@ -3,17 +3,17 @@ package cli
 import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
-	"kafsck/report"
+	"kafsck/report/document"
 )
 
 // recovery returns what the receipts, the plans and the closing check say about an incident. gone is used if there was
 // no such check.
-func (s *session) recovery(gone *verdict.Permanent) *report.Recovery {
+func (s *session) recovery(gone *verdict.Permanent) *document.Recovery {
 	x := s.scope.Closing
 	if !s.hasClosingCheck() {
 		x = &verdict.Closing{Permanent: *gone}
 	}
-	r := &report.Recovery{Aftermath: verdict.NewAftermath(&x.Permanent, x.Check), Closed: x.Closed}
+	r := &document.Recovery{Aftermath: verdict.NewAftermath(&x.Permanent, x.Check), Closed: x.Closed}
 	if x.Closed && !x.Check.Fails() {
 		r.CheckedMs = s.run.Moment.TimeMs
 	}

@@ -6,7 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/console"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 )
 
 func newPredictCommand(a *console.App) *cobra.Command {
@@ -27,7 +28,7 @@ to catch up. Nothing is changed.`,
 }
 
 // predictStarts predicts the start of every broker, as a phase of its own.
-func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) (*incident.Starts, error) {
+func (s *session) predictStarts(ctx context.Context, opt predict.StartOptions) (*model.Starts, error) {
 	bar := s.app.NewBar("predicting starts", 0)
 	defer bar.Finish()
 	for p := range s.c.AllPartitions() {

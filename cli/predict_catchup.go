@@ -14,6 +14,8 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
@@ -21,6 +23,7 @@ import (
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
+	"kafsck/report/restart"
 )
 
 type catchupOptions struct {
@@ -100,7 +103,7 @@ func runCatchup(ctx context.Context, a *console.App, r *request.Request, o *catc
 	if o.deleteDelay < 0 {
 		return exit.Usagef("--delete-delay %s: want 0 or more", o.deleteDelay)
 	}
-	how := incident.CatchupOptions{Version: r.KafkaOrLatest(), VersionGiven: r.NamesKafka()}
+	how := model.CatchupOptions{Version: r.KafkaOrLatest(), VersionGiven: r.NamesKafka()}
 	if o.followerGiven {
 		if o.follower < 0 {
 			return exit.Usagef("--follower %d: want a broker id", o.follower)
@@ -116,7 +119,7 @@ func runCatchup(ctx context.Context, a *console.App, r *request.Request, o *catc
 }
 
 // catchupCase runs the verb on discovered inputs.
-func catchupCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *catchupOptions, opt incident.Options, how incident.CatchupOptions) error {
+func catchupCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *catchupOptions, opt incident.Options, how model.CatchupOptions) error {
 	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
@@ -129,10 +132,10 @@ func catchupCase(ctx context.Context, a *console.App, r *request.Request, c *log
 		j.Notes(s.c.Notes)
 		j.Errors(s.errors())
 	}
-	var list []incident.FollowerCatchup
-	var untold []incident.CatchupUntold
+	var list []model.FollowerCatchup
+	var untold []model.CatchupUntold
 	names := map[string]bool{}
-	bits := func(p *incident.Partition) verdict.Status {
+	bits := func(p *model.Partition) verdict.Status {
 		names[p.Name] = true
 		before := len(p.Errors)
 		found, not := p.Catchups(ctx, how)
@@ -165,7 +168,7 @@ func catchupCase(ctx context.Context, a *console.App, r *request.Request, c *log
 			return exit.Usagef("--write-rate: no partition %q among the inputs", name)
 		}
 	}
-	plan := incident.PlanCatchups(list, untold, incident.Rates{
+	plan := predict.PlanCatchups(list, untold, predict.Rates{
 		Throttle: float64(o.throttle), LeaderThrottle: float64(o.leaderThrottle), Move: float64(o.moveThrottle),
 		Write: o.write.all, WriteOf: o.write.of, DeleteDelay: o.deleteDelay, InForce: s.inc.RatesInForce(),
 	})
@@ -180,16 +183,16 @@ func catchupCase(ctx context.Context, a *console.App, r *request.Request, c *log
 		return finishError(ctx, nil)
 	}
 	s.explainErrors()
-	t := &report.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !r.NamesKafka(), Clusters: s.inc.Clusters, All: o.all, Reported: reported}
+	t := &restart.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !r.NamesKafka(), Clusters: s.inc.Clusters, All: o.all, Reported: reported}
 	return finishError(ctx, t.Print(a.Stdout))
 }
 
 // unreadReplicas lists the followers of a partition that could not be read.
-func unreadReplicas(p *incident.Partition, follower *int32) []incident.CatchupUntold {
-	var out []incident.CatchupUntold
+func unreadReplicas(p *model.Partition, follower *int32) []model.CatchupUntold {
+	var out []model.CatchupUntold
 	for _, c := range p.Copies {
 		if c.Err != nil && c.State == replica.Live && (follower == nil || c.Broker.Known && c.Broker.ID == *follower) {
-			out = append(out, incident.CatchupUntold{Partition: p.Name, TopicID: p.TopicID, Why: fmt.Sprintf("the replica of broker %s could not be read: %v", c.Broker.Name, c.Err)})
+			out = append(out, model.CatchupUntold{Partition: p.Name, TopicID: p.TopicID, Why: fmt.Sprintf("the replica of broker %s could not be read: %v", c.Broker.Name, c.Err)})
 		}
 	}
 	return out

@@ -12,12 +12,15 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/outfile"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report"
+	"kafsck/report/election"
 )
 
 type predictLeaderOptions struct {
@@ -81,7 +84,7 @@ func runPredictLeader(ctx context.Context, a *console.App, r *request.Request, o
 // predictLeaderCase runs the verb on discovered inputs.
 func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *predictLeaderOptions, opt incident.Options) error {
 	opt.Compare, opt.Hanging = true, true
-	opt.Leadership = &incident.LeaderOptions{
+	opt.Leadership = &model.LeaderOptions{
 		Version: r.KafkaOrLatest(), VersionGiven: r.NamesKafka(), Repaired: o.withRepair != "",
 		Regenerate: repair.RegeneratedEpochs,
 	}
@@ -90,7 +93,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, 
 		return err
 	}
 	defer s.close()
-	var plans incident.Plans
+	var plans predict.Plans
 	var dir *outfile.Dir
 	if o.out != "" {
 		if dir, err = console.CreateDir(o.out, r.Paths); err != nil {
@@ -98,18 +101,18 @@ func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, 
 		}
 		defer dir.Discard()
 	}
-	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: r.IsFiltered()}
+	t := &election.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: r.IsFiltered()}
 	var failed error
 	err = s.writeOutput(ctx, verbOutput{
 		verb: "predict leader", judged: true, question: t.Question, hasStepLines: true,
-		bits: func(p *incident.Partition) verdict.Status {
+		bits: func(p *model.Partition) verdict.Status {
 			t.Add(p)
 			return verdict.LeadershipStatus(p)
 		},
 		later: func() {
 			if t.HasSteps() { // a fault in any other partition can keep a broker from starting
 				how := broker.StartOptions{Version: opt.Leadership.Version, NowMs: presentMs(s.c)}
-				t.Starts, failed = s.predictStarts(ctx, incident.StartOptions{AnyRelease: true, StartOptions: how, VersionGiven: opt.Leadership.VersionGiven})
+				t.Starts, failed = s.predictStarts(ctx, predict.StartOptions{AnyRelease: true, StartOptions: how, VersionGiven: opt.Leadership.VersionGiven})
 				a.Fail(verdict.StatusOf(len(verdict.FailingStarts(t.Starts)) > 0, false))
 			}
 			if dir != nil && failed == nil {
@@ -117,7 +120,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, 
 				failed = writeElectionFiles(dir, t.Files())
 			}
 		},
-		lines: func(j *report.JSON, p *incident.Partition) {
+		lines: func(j *report.JSON, p *model.Partition) {
 			j.Ruling(p)
 			j.Leadership(p)
 			plans.Add(p)
@@ -128,8 +131,8 @@ func predictLeaderCase(ctx context.Context, a *console.App, r *request.Request, 
 			}
 			j.LeaderPlans(plans)
 		},
-		text: func() (func(*incident.Partition), func() error) {
-			return func(*incident.Partition) {}, func() error {
+		text: func() (func(*model.Partition), func() error) {
+			return func(*model.Partition) {}, func() error {
 				s.explainErrors()
 				if failed != nil {
 					return failed

@@ -10,13 +10,15 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/restart"
 )
 
 type predictStartOptions struct {
@@ -103,7 +105,7 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 		return err
 	}
 	defer s.close()
-	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: r.KafkaOrLatest(), NowMs: presentMs(c)}, VersionGiven: r.NamesKafka(), OneBroker: o.oneBroker, ByServerLogs: true}
+	how := predict.StartOptions{StartOptions: broker.StartOptions{Version: r.KafkaOrLatest(), NowMs: presentMs(c)}, VersionGiven: r.NamesKafka(), OneBroker: o.oneBroker, ByServerLogs: true}
 	if o.clean || o.unclean {
 		how.Clean = &o.clean
 	}
@@ -129,7 +131,7 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 	}
 	return s.writeOutput(ctx, verbOutput{
 		verb: "predict start",
-		bits: func(p *incident.Partition) verdict.Status { return verdict.StartStatus(tally.Add(p)) },
+		bits: func(p *model.Partition) verdict.Status { return verdict.StartStatus(tally.Add(p)) },
 		question: func() runbook.Question {
 			return runbook.Question{Verb: "predict start", Prediction: &runbook.Prediction{Starts: starts.Brokers, Effects: tally.Effects}}
 		},
@@ -139,9 +141,9 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 				j.BrokerStart(b)
 			}
 		},
-		lines: func(j *report.JSON, p *incident.Partition) { j.Start(p) },
-		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !r.NamesKafka(), All: o.all}
+		lines: func(j *report.JSON, p *model.Partition) { j.Start(p) },
+		text: func() (func(*model.Partition), func() error) {
+			t := &restart.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !r.NamesKafka(), All: o.all}
 			return t.Add, func() error { s.explainErrors(); return t.Print(a.Stdout) }
 		},
 	})

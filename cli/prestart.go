@@ -17,8 +17,8 @@ import (
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
-	"kafsck/report"
+	"kafsck/repair/plan"
+	"kafsck/report/page"
 )
 
 const prestartVerb = "prestart"
@@ -92,7 +92,7 @@ type prestartLine struct {
 	Earlier   []string           `json:"earlier"`
 	Shrunk    []string           `json:"shrunk"`
 	Repaired  []string           `json:"repaired"`
-	Effects   []repair.Effect    `json:"effects,omitempty"`
+	Effects   []plan.Effect      `json:"effects,omitempty"`
 	Short     []prestartShortLog `json:"short"`
 	Complete  bool               `json:"complete"`
 }
@@ -165,7 +165,7 @@ func printPrestart(a *console.App, r *prestart.Result, o prestart.Options, args 
 		j := a.JSONWriter(prestartVerb)
 		j.Errors(r.Errors)
 		j.Line(prestartLineOf(r))
-		j.Summary(&report.Scope{Errors: len(r.Errors)}, 0, false)
+		j.Summary(&page.Scope{Errors: len(r.Errors)}, 0, false)
 		return
 	}
 	a.ComplainAll(r.Errors)
@@ -210,7 +210,7 @@ func printPrestart(a *console.App, r *prestart.Result, o prestart.Options, args 
 	if len(r.Repaired) > 0 {
 		fmt.Fprintln(a.Output(), "kafsck prestart: repaired", visible.Escape(words.Few(r.Repaired, 3)))
 	}
-	for _, effect := range (&repair.Action{Effects: r.Returning}).EffectsSaid() {
+	for _, effect := range (&plan.Action{Effects: r.Returning}).EffectsSaid() {
 		fmt.Fprintln(a.Output(), "kafsck prestart:", visible.Escape(effect))
 	}
 }

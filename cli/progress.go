@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // readProgress reads the exports and plans that the flags name or the folder has.
@@ -55,7 +55,7 @@ func (s *session) readExport(name string, read func() (*input.SavedFile, error))
 }
 
 // notePlan stores in a new plan how the incident goes on after it. out is the plan's file.
-func (s *session) notePlan(plan *repair.Plan, out string) {
+func (s *session) notePlan(plan *plan.Plan, out string) {
 	p := s.paths.Progress
 	p.Applied = append(slices.Clip(p.Applied), runbook.Planned{File: out})
 	if s.run != nil && plan.Saved == "" && len(s.scope.Verdict.Restart.ToSave) > 0 {

@@ -10,12 +10,14 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // TestLawsOfTheSteps crosses each recorded incident with everything that the operator can have stated or done.
@@ -69,7 +71,7 @@ func statementsOn(c *logdir.Case, flags string) (list []runbook.Progress) {
 }
 
 // judgedWith returns the state of some inputs and their repair plan, which is nil if the planner refuses.
-func judgedWith(t *testing.T, c *logdir.Case, stated runbook.Progress) (runbook.State, *repair.Plan) {
+func judgedWith(t *testing.T, c *logdir.Case, stated runbook.Progress) (runbook.State, *plan.Plan) {
 	inc := incident.Open(c, withVerdictChecks(c, incident.Options{Stopped: stated.Stopped, Down: stated.Down, Running: stated.Running, Dead: stated.Dead, NoOutage: stated.NoOutage}))
 	v := verdict.Begin(inc, inc.Findings(), finding.Warning)
 	for p := range inc.Partitions(t.Context()) {
@@ -80,7 +82,7 @@ func judgedWith(t *testing.T, c *logdir.Case, stated runbook.Progress) (runbook.
 	return runbook.StateOf(inc, v, runbook.Commands{Again: runbook.OnPaths("in"), Paths: []string{"in"}, NewFolder: "incident-1"}), plan
 }
 
-func savedOf(ranges []incident.RecordRange) verdict.Saved {
+func savedOf(ranges []model.RecordRange) verdict.Saved {
 	saved := verdict.Saved{}
 	for _, x := range ranges {
 		epochs := x.Epochs
@@ -95,7 +97,7 @@ func savedOf(ranges []incident.RecordRange) verdict.Saved {
 }
 
 // progressesFrom returns every combination of exports, plans, folders and freed space.
-func progressesFrom(stated runbook.Progress, v *verdict.Case, plan *repair.Plan) (list []runbook.Progress) {
+func progressesFrom(stated runbook.Progress, v *verdict.Case, plan *plan.Plan) (list []runbook.Progress) {
 	list = []runbook.Progress{stated}
 	cross := func(changes ...func(*runbook.Progress)) {
 		for _, p := range slices.Clone(list) {
@@ -107,7 +109,7 @@ func progressesFrom(stated runbook.Progress, v *verdict.Case, plan *repair.Plan)
 		}
 	}
 	lost := v.Restart.ToSave
-	export := func(records []incident.RecordRange, restored bool) func(*runbook.Progress) {
+	export := func(records []model.RecordRange, restored bool) func(*runbook.Progress) {
 		return func(p *runbook.Progress) {
 			p.Exports = []verdict.Export{{File: "lost.jsonl", Records: savedOf(records), Restored: restored}}
 		}
@@ -170,7 +172,7 @@ func brokenLaw(s *runbook.State, list steps.List) string {
 		kept.Merge(s.Folder.Kept)
 	}
 	allKept := s.Folder != nil && !s.Folder.Outside || kept.Has(savedOf(s.Case.Restart.Unkept))
-	userRecords := slices.DeleteFunc(slices.Clone(s.Case.Restart.ToSave), func(x incident.RecordRange) bool { return x.Internal })
+	userRecords := slices.DeleteFunc(slices.Clone(s.Case.Restart.ToSave), func(x model.RecordRange) bool { return x.Internal })
 	allExported := exported.Has(savedOf(userRecords))
 
 	isExport := func(x steps.Step) bool {

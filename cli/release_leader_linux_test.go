@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // releasedLeader patches orders-1 with the leader's batches, and moves users-0 aside, which the leader has refused to send.
@@ -14,7 +14,7 @@ var releasedLeader = releasedRepair(currentRelease.fixture + "-leader/leader")
 func TestReleasedPlanWithLeadersBatchesOpensWhole(t *testing.T) {
 	for _, state := range []string{"finished", "interrupted"} {
 		releasedLeader.enter(t, state)
-		var done repair.Done
+		var done plan.Done
 		requireNoFieldLost(t, glob(t, "disk", "*.kafsck-*", "repair.json")[0], &done)
 		must(t, done.Plan.Validate())
 	}

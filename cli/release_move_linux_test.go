@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 var releasedMove = releasedRepair(releaseWithMove.fixture + "-move/move")
@@ -20,7 +20,7 @@ func enterReleasedMove(t *testing.T, state string) *askedBroker {
 func TestReleasedMoveIsUndone(t *testing.T) {
 	for _, state := range []string{"finished", "interrupted"} {
 		releasedMove.enter(t, state)
-		requireNoFieldLost(t, glob(t, "disk", "*.kafsck-*", "repair.json")[0], &repair.Done{})
+		requireNoFieldLost(t, glob(t, "disk", "*.kafsck-*", "repair.json")[0], &plan.Done{})
 		requireExit(t, 0, undoCommand(t))
 		removePrestartFiles(t)
 		releasedMove.requireFiles(t, "planned", "disk")

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // releasedRepair is one kind of plan that a release wrote, as a folder of a fixture. Below it are the states
@@ -94,11 +94,11 @@ func undoCommand(t *testing.T) string {
 func TestReleasedPlansOfEachKindApply(t *testing.T) {
 	forEachReleasedRepair(t, false, func(t *testing.T, r releasedRepair) {
 		r.enter(t, "planned")
-		requireNoFieldLost(t, "plan.json", &repair.Plan{})
+		requireNoFieldLost(t, "plan.json", &plan.Plan{})
 		requireExit(t, 0, applyCommand(t)+" --out repaired")
 		r.requireFiles(t, "written", "repaired")
 		r.enter(t, "written")
-		requireNoFieldLost(t, "repaired/repair.json", &repair.Done{})
+		requireNoFieldLost(t, "repaired/repair.json", &plan.Done{})
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // These tests keep the promises of the pinned releases; see testdata/release/README.md.
@@ -187,8 +187,8 @@ func requireNoFieldLost(t *testing.T, path string, document any) {
 
 func TestReleasedDocumentsOpenWhole(t *testing.T) {
 	withReleasedFiles(t, completeReleases, func(t *testing.T) {
-		requireNoFieldLost(t, "plan.json", &repair.Plan{})
-		requireNoFieldLost(t, "repaired/repair.json", &repair.Done{})
+		requireNoFieldLost(t, "plan.json", &plan.Plan{})
+		requireNoFieldLost(t, "repaired/repair.json", &plan.Done{})
 		if out := requireExit(t, 0, "check --json repaired/broker-1"); !strings.Contains(out, `"kind":"repaired"`) {
 			t.Errorf("no note from repair.json:\n%s", out)
 		}

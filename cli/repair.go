@@ -18,6 +18,7 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -26,11 +27,13 @@ import (
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
-	"kafsck/report"
+	"kafsck/repair/epochfile"
+	"kafsck/report/page"
+	"kafsck/report/repairs"
 )
 
 func newRepairCommand(a *console.App) *cobra.Command {
-	x := &pathRepair{app: a, plan: repairPlanOptions{level: levelFlag(report.LevelBatches), inPlace: true}}
+	x := &pathRepair{app: a, plan: repairPlanOptions{level: levelFlag(page.LevelBatches), inPlace: true}}
 	cmd := &cobra.Command{
 		Use:   "repair PATH...",
 		Short: "Regenerate checkpoints and indexes, and repair segments",
@@ -210,7 +213,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, r *request.Request, c
 	}
 	defer s.close()
 	opt := repair.EpochOptions{HeadersOnly: o.source == "headers", KeepEmptyTail: o.keepTail}
-	var files []report.RepairedFile
+	var files []page.RepairedFile
 	var refusal error
 	var aside []logdir.PathError // reported, but the checkpoints can be written all the same
 	unread := slices.DeleteFunc(s.errors(), func(e logdir.PathError) bool {
@@ -223,7 +226,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, r *request.Request, c
 		}
 		return beside
 	})
-	for p := range s.partitions(ctx, func(*incident.Partition) verdict.Status { return 0 }) {
+	for p := range s.partitions(ctx, func(*model.Partition) verdict.Status { return 0 }) {
 		for _, e := range p.Errors {
 			if rofs.IsBadSectors(e) {
 				aside = append(aside, e)
@@ -235,11 +238,11 @@ func repairEpochsCase(ctx context.Context, a *console.App, r *request.Request, c
 			continue
 		}
 		for _, cp := range p.Copies {
-			if cp.Log == nil || !repair.Regenerates(cp) || !t.Holds(cp.Log.Partition) {
+			if cp.Log == nil || !epochfile.Regenerates(cp) || !t.Holds(cp.Log.Partition) {
 				continue
 			}
 			plan, err := repair.PlanEpochs(ctx, p, cp, opt)
-			if _, isRefused := errors.AsType[*repair.NoRemoteEpochs](err); isRefused {
+			if _, isRefused := errors.AsType[*epochfile.NoRemoteEpochs](err); isRefused {
 				refusal = cmp.Or(refusal, fmt.Errorf("%s: nothing was written: %w", s.paths.Typed(cp.Dir), err))
 				continue
 			}
@@ -257,7 +260,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, r *request.Request, c
 	}
 	var stop error
 	switch {
-	case len(unread) > 0 && !slices.ContainsFunc(unread, func(e logdir.PathError) bool { return !repair.Changed(e.Err) }):
+	case len(unread) > 0 && !slices.ContainsFunc(unread, func(e logdir.PathError) bool { return !epochfile.Changed(e.Err) }):
 		files, a.Bits = nil, a.Bits&^exit.Incomplete
 		stop = &exit.Failure{Bits: exit.Refused, Err: errors.New("an input changed while it was read; nothing was written")}
 	case len(unread) > 0:
@@ -284,7 +287,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, r *request.Request, c
 	return printRepairedEpochs(ctx, a, s, files, append(aside, unread...), stop, o.out)
 }
 
-func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files []report.RepairedFile, unread []logdir.PathError, stop error, out string) error {
+func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files []page.RepairedFile, unread []logdir.PathError, stop error, out string) error {
 	if f, ok := errors.AsType[*exit.Failure](stop); ok {
 		a.Bits |= f.Bits
 		for i := range files {
@@ -313,7 +316,7 @@ func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files 
 	case stop != nil || a.Quiet:
 		return stop
 	}
-	t := &report.RepairedEpochs{Paths: s.paths, Scope: &s.scope, Out: out, Files: files}
+	t := &repairs.RepairedEpochs{Paths: s.paths, Scope: &s.scope, Out: out, Files: files}
 	return finishError(ctx, t.Print(a.Stdout))
 }
 
@@ -321,9 +324,9 @@ func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files 
 const standardOutput = "-"
 
 // printEpochFile prints the only new file, and its doubts on standard error.
-func printEpochFile(a *console.App, files []report.RepairedFile, unread []logdir.PathError, onlyChanged bool) error {
+func printEpochFile(a *console.App, files []page.RepairedFile, unread []logdir.PathError, onlyChanged bool) error {
 	if onlyChanged {
-		files = slices.DeleteFunc(files, func(f report.RepairedFile) bool { return !f.Plan.Changed })
+		files = slices.DeleteFunc(files, func(f page.RepairedFile) bool { return !f.Plan.Changed })
 	}
 	if len(files) > 1 {
 		return exit.Usagef("--out - prints one file, but there are %d", len(files)).Hint("name one partition directory, or give --out DIR")

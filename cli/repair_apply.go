@@ -16,9 +16,10 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
 	"kafsck/repair/apply"
-	"kafsck/report"
+	"kafsck/repair/plan"
+	"kafsck/report/page"
+	"kafsck/report/repairs"
 )
 
 type repairApplyOptions struct {
@@ -152,7 +153,7 @@ func failureOf(f *apply.Failed) runbook.Failure {
 
 // refuseUnwritable refuses a repair in place of a directory that this user cannot change. planCommand writes planFile, or
 // is "" if that exists.
-func refuseUnwritable(plan *repair.Plan, planCommand, planFile string) error {
+func refuseUnwritable(plan *plan.Plan, planCommand, planFile string) error {
 	dir := apply.Unwritable(plan)
 	if dir == "" {
 		return nil
@@ -175,15 +176,15 @@ func (o *repairApplyOptions) command(args []string) []string {
 	return line
 }
 
-func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted time.Duration, patches []string, commandConfig string) error {
+func printApplied(ctx context.Context, a *console.App, done *plan.Done, lasted time.Duration, patches []string, commandConfig string) error {
 	a.Committed(ctx)
-	t := &report.Applied{Done: done, Patches: &patches, CommandConfig: commandConfig}
+	t := &repairs.Applied{Done: done, Patches: &patches, CommandConfig: commandConfig}
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
 		j.Applied(done)
 		j.Steps(t.Steps())
-		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: done.Plan.Manifest}, a.Bits, false)
+		j.Summary(&page.Scope{Bytes: done.Files.Bytes, Manifest: done.Plan.Manifest}, a.Bits, false)
 		return j.Err()
 	case a.Quiet:
 		return nil

@@ -22,8 +22,8 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/restorecall"
-	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
 )
 
 // This file has the work that kafsck repair PATH takes over from the operator if the running cluster has answered.
@@ -61,13 +61,13 @@ func (x *pathRepair) checkAside(s *session) (err error) {
 }
 
 // checkRoomAside refuses a plan whose logs do not fit into the folder of --aside.
-func (x *pathRepair) checkRoomAside(plan *repair.Plan, guide *runbook.InPlace) error {
+func (x *pathRepair) checkRoomAside(p *plan.Plan, guide *runbook.InPlace) error {
 	if x.aside == "" {
 		return nil
 	}
 	var needed int64
 	for _, log := range guide.Case.Restart.OwnLogs {
-		if slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Refetch && a.Partition == log.Name }) {
+		if slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Kind == plan.Refetch && a.Partition == log.Name }) {
 			needed += log.Bytes
 		}
 	}
@@ -92,9 +92,9 @@ func (x *pathRepair) keepEnds(ctx context.Context, guide *runbook.InPlace) {
 	dirs := slices.Sorted(maps.Values(guide.Metadata.OneDisk.Own))
 	r := prestart.Run(ctx, dirs, o)
 	a.Aftermath = "no log was changed"
-	plan := guide.Planned.Plan
+	p := guide.Planned.Plan
 	// That run may have removed or shrunk the earlier files.
-	plan.Inputs = slices.DeleteFunc(plan.Inputs, func(in repair.PlanInput) bool { return bundle.IsPrestartFile(in.File) && in.SHA256 == repair.NotHashed })
+	p.Inputs = slices.DeleteFunc(p.Inputs, func(in plan.PlanInput) bool { return bundle.IsPrestartFile(in.File) && in.SHA256 == plan.NotHashed })
 	guide.Online.Kept = starts.Kept{WasTried: true, IsComplete: r.IsComplete(), From: r.From}
 	if r.IsIncomplete {
 		_, guide.Online.Kept.Command = liftLimit(&r.Shortfall, o, dirs)

@@ -11,7 +11,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
@@ -59,11 +59,11 @@ func requireLines(t *testing.T, file, topic string, want ...int64) {
 }
 
 // editedPlan plans a repair, changes the plan, and returns its file.
-func editedPlan(t *testing.T, change func(*repair.Plan), args ...string) string {
+func editedPlan(t *testing.T, change func(*plan.Plan), args ...string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "plan.json")
 	runWith(t, []int{exit.Findings}, append([]string{"repair", "plan", "--out", file}, args...)...)
-	plan := sure(repair.Decode([]byte(contentOf(file))))
+	plan := sure(plan.Decode([]byte(contentOf(file))))
 	change(plan)
 	put(file, string(sure(plan.Encode())))
 	return file
@@ -119,7 +119,7 @@ func TestNewLogStartsKeepEveryDeletion(t *testing.T) {
 func TestAFilterErasesNoLogStart(t *testing.T) {
 	dir := afterCrash(t, "single/broker-1")
 	fillWithZeros(filepath.Join(dir, logStartsName))
-	runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*repair.Plan) {}, "--topic", "pay", dir), "--in-place")
+	runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*plan.Plan) {}, "--topic", "pay", dir), "--in-place")
 	requireLines(t, filepath.Join(dir, logStartsName), "purged", 100, 90, 100)
 }
 
@@ -131,7 +131,7 @@ func TestLogsThatAllEndBelowTheirStartKeepIt(t *testing.T) {
 	}
 	loseEnd(t, filepath.Join(brokers[0], "purged-1"), 70, 0)
 	before := contentOf(filepath.Join(brokers[0], logStartsName))
-	runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*repair.Plan) {}, "--stopped", dir), "--in-place")
+	runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*plan.Plan) {}, "--stopped", dir), "--in-place")
 	requireContent(t, filepath.Join(brokers[0], logStartsName), before)
 }
 
@@ -155,7 +155,7 @@ func TestUndoneCleaningRestoresNoOlderSegment(t *testing.T) {
 			log := filepath.Join(dir, "kv-1")
 			want := glob(t, log, "*.log")
 			c.vary(log)
-			runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*repair.Plan) {}, "--all", dir), "--in-place")
+			runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*plan.Plan) {}, "--all", dir), "--in-place")
 			if got := glob(t, log, "*.log*"); !slices.Equal(got, want) {
 				t.Errorf("the segments are %q, want %q", got, want)
 			}
@@ -165,7 +165,7 @@ func TestUndoneCleaningRestoresNoOlderSegment(t *testing.T) {
 }
 
 func TestAnEffectThatNoActionStatesFailsThePlan(t *testing.T) {
-	withoutEffects := func(p *repair.Plan) {
+	withoutEffects := func(p *plan.Plan) {
 		for i := range p.Actions {
 			p.Actions[i].Effects = nil
 		}
@@ -174,16 +174,16 @@ func TestAnEffectThatNoActionStatesFailsThePlan(t *testing.T) {
 		said   string
 		damage func(dir string)
 		flags  []string
-		change func(*repair.Plan)
+		change func(*plan.Plan)
 	}{
 		{"consumers would get the deleted offsets 0–99 again", func(dir string) { fillWithZeros(filepath.Join(dir, logStartsName)) }, nil,
-			func(p *repair.Plan) { p.Actions[0].Edits[0].Text = new("0\n0\n") }},
+			func(p *plan.Plan) { p.Actions[0].Edits[0].Text = new("0\n0\n") }},
 		{"new records would get offsets 90–99 again", func(string) {}, []string{"--truncate", "plain-0@90", "--only", "truncate"}, withoutEffects},
 		{"would count as unclean", func(dir string) { put(filepath.Join(dir, ".kafka_cleanshutdown"), "") }, []string{"--rescan", "plain-0", "--only", "lower-recovery"}, withoutEffects},
-		{"deleted keys may come back", func(string) {}, []string{"--all", "--only", "undo-cleaning"}, func(p *repair.Plan) {
+		{"deleted keys may come back", func(string) {}, []string{"--all", "--only", "undo-cleaning"}, func(p *plan.Plan) {
 			edits := p.Actions[0].Edits
-			at := slices.IndexFunc(edits, func(e repair.Edit) bool { return strings.HasSuffix(e.File, "30.log.deleted") })
-			edits[at] = repair.Edit{Op: repair.Rename, File: edits[at].File, To: strings.TrimSuffix(edits[at].File, ".deleted")}
+			at := slices.IndexFunc(edits, func(e plan.Edit) bool { return strings.HasSuffix(e.File, "30.log.deleted") })
+			edits[at] = plan.Edit{Op: plan.Rename, File: edits[at].File, To: strings.TrimSuffix(edits[at].File, ".deleted")}
 			p.Promises[0].Records = nil
 		}},
 	} {
@@ -204,8 +204,8 @@ func TestAFailedLogLeavesTheOthersRepairable(t *testing.T) {
 	epochs := filepath.Join(dir, "pay-0", "leader-epoch-checkpoint")
 	intact := contentOf(epochs)
 	fillWithZeros(epochs)
-	plan := editedPlan(t, func(p *repair.Plan) {
-		p.Promises[slices.IndexFunc(p.Promises, func(x repair.Promise) bool { return x.Partition == "plain-0" })].LogEndOffset++
+	plan := editedPlan(t, func(p *plan.Plan) {
+		p.Promises[slices.IndexFunc(p.Promises, func(x plan.Promise) bool { return x.Partition == "plain-0" })].LogEndOffset++
 	}, dir)
 
 	if _, text := prose("repair", "apply", plan, "--in-place"); !strings.Contains(text, "--in-place --skip 1:plain-0") {
@@ -221,7 +221,7 @@ func TestAFailedLogLeavesTheOthersRepairable(t *testing.T) {
 }
 
 func TestAPlanForThreeFaultsPassesItsVerification(t *testing.T) {
-	runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*repair.Plan) {}, "--dead", "2", "--stopped", afterCrash(t, "three-faults")), "--in-place")
+	runWith(t, []int{0}, "repair", "apply", editedPlan(t, func(*plan.Plan) {}, "--dead", "2", "--stopped", afterCrash(t, "three-faults")), "--in-place")
 }
 
 func TestRepairOfOneOfTwoDisks(t *testing.T) {

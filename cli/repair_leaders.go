@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
 )
 
 // This file gives kafsck repair PATH the batches of the running leaders.
@@ -25,7 +26,7 @@ func (x *pathRepair) askLeaders() (remove func()) {
 
 // giveUpPatches notes the logs whose patch is the cause of a failed run, and reports whether there are any. Nothing was changed
 // then, and a new plan moves them aside.
-func (x *pathRepair) giveUpPatches(plan *repair.Plan, err error) bool {
+func (x *pathRepair) giveUpPatches(plan *plan.Plan, err error) bool {
 	failed, isFailed := errors.AsType[*apply.Failed](err)
 	_, isFull := errors.AsType[*apply.NoSpace](err)
 	before := len(x.unapplied)
@@ -53,17 +54,17 @@ func (x *pathRepair) beginAgain(ctx context.Context, old *session) error {
 
 // confirmable returns the values of --confirm. Whether a log is patched or moved depends on the cluster, so the name of the
 // action that a plan lacks is no mistake. Whoever allows the move allows the patch that replaces it.
-func (x *pathRepair) confirmable(plan *repair.Plan) []string {
+func (x *pathRepair) confirmable(p *plan.Plan) []string {
 	if x.req.Bootstrap == "" {
 		return x.confirm
 	}
 	names := lists.Without(x.confirm, func(name string) bool {
-		kind := repair.Kind(name)
-		isPlanned := slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Kind == kind })
-		return !isPlanned && (kind == repair.Refetch || kind == repair.TakeRange)
+		kind := plan.Kind(name)
+		isPlanned := slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Kind == kind })
+		return !isPlanned && (kind == plan.Refetch || kind == plan.TakeRange)
 	})
-	for _, a := range plan.Actions {
-		if a.Confirm && slices.Contains(x.confirm, string(repair.Refetch)) && plan.TakesFromLeader(a.Partition) {
+	for _, a := range p.Actions {
+		if a.Confirm && slices.Contains(x.confirm, string(plan.Refetch)) && p.TakesFromLeader(a.Partition) {
 			names = append(names, a.ID)
 		}
 	}

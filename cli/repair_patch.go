@@ -13,9 +13,9 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
 	"kafsck/repair/apply"
-	"kafsck/report"
+	"kafsck/repair/plan"
+	"kafsck/report/page"
 )
 
 type patchLine struct {
@@ -29,27 +29,27 @@ type patchLine struct {
 }
 
 // writePatches is repair apply --patches.
-func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options, commandConfig string) error {
-	written, err := apply.WritePatches(ctx, plan, opt)
+func writePatches(ctx context.Context, a *console.App, p *plan.Plan, opt apply.Options, commandConfig string) error {
+	written, err := apply.WritePatches(ctx, p, opt)
 	if err != nil {
 		return applyFailure(ctx, err)
 	}
 	if a.Committed(ctx); len(written.NotDone) > 0 {
 		a.Fail(exit.Findings)
 	}
-	var patches []repair.Patch
+	var patches []plan.Patch
 	for _, f := range written.Files {
 		patches = append(patches, f.Patch)
 	}
-	list := runbook.AfterPatches(&repair.Done{Plan: plan, NotDone: written.NotDone}, opt.Out, patches, commandConfig)
+	list := runbook.AfterPatches(&plan.Done{Plan: p, NotDone: written.NotDone}, opt.Out, patches, commandConfig)
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
 		for _, f := range written.Files {
-			j.Line(patchLine{"repair-patch", plan.ID, f.Path, f.Broker, append([]string{}, f.Dirs...), f.Actions, f.NewBytes})
+			j.Line(patchLine{"repair-patch", p.ID, f.Path, f.Broker, append([]string{}, f.Dirs...), f.Actions, f.NewBytes})
 		}
 		j.Steps(list)
-		j.Summary(&report.Scope{Manifest: plan.Manifest}, a.Bits, false)
+		j.Summary(&page.Scope{Manifest: p.Manifest}, a.Bits, false)
 		return j.Err()
 	case a.Quiet:
 		return nil

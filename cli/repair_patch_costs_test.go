@@ -10,7 +10,7 @@ import (
 
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // threeReplicas returns a copy of three brokers, b1 to b3, whose orders-0 has segments at the offsets 0, 100 and 200.
@@ -24,9 +24,9 @@ func TestPatchSumsUpClosedSegments(t *testing.T) {
 	cluster := threeReplicas(t)
 	broker, closed := filepath.Join(cluster, "b2"), filepath.Join(cluster, "b2/orders-0/00000000000000000100.index")
 	write(t, filepath.Join(broker, "orders-0/leader-epoch-checkpoint"), "\x00\x00")
-	plan, file := planOn(t, []string{collectNodes(t, cluster, "--quick")})
-	if len(plan.Closed) != 1 || slices.ContainsFunc(plan.Inputs, func(in repair.PlanInput) bool { return strings.HasSuffix(closed, in.File) }) {
-		t.Fatalf("closed: %+v, inputs: %+v", plan.Closed, plan.Inputs)
+	p, file := planOn(t, []string{collectNodes(t, cluster, "--quick")})
+	if len(p.Closed) != 1 || slices.ContainsFunc(p.Inputs, func(in plan.PlanInput) bool { return strings.HasSuffix(closed, in.File) }) {
+		t.Fatalf("closed: %+v, inputs: %+v", p.Closed, p.Inputs)
 	}
 	patches := filepath.Join(t.TempDir(), "patches")
 	runWith(t, succeeds, "repair", "apply", file, "--patches", patches)
@@ -64,11 +64,11 @@ func TestStrayDirectoriesReturnWithoutReadingClosedSegments(t *testing.T) {
 	for _, dir := range glob(t, cluster, "*", "orders-0") {
 		rename(t, dir, dir+"."+strings.Repeat("a", 32)+"-stray")
 	}
-	plan, file := planOn(t, []string{collectNodes(t, cluster, "--quick")}, "--rebuild-metadata", "--controller", "9", "--kafka", "4.4")
+	p, file := planOn(t, []string{collectNodes(t, cluster, "--quick")}, "--rebuild-metadata", "--controller", "9", "--kafka", "4.4")
 	firstRead := map[int32]string{}
-	for _, a := range plan.Actions {
+	for _, a := range p.Actions {
 		for _, e := range a.Edits {
-			if broker := *plan.Roots[a.Root].Broker; e.Op == repair.Rebuild && (firstRead[broker] == "" || e.Logs[0] < firstRead[broker]) {
+			if broker := *p.Roots[a.Root].Broker; e.Op == plan.Rebuild && (firstRead[broker] == "" || e.Logs[0] < firstRead[broker]) {
 				firstRead[broker] = e.Logs[0]
 			}
 		}

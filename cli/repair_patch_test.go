@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // nodesOf returns the log directories below a folder, by node id.
@@ -40,7 +41,7 @@ func collectNodes(t *testing.T, cluster string, flags ...string) string {
 
 // planOn saves a plan with all actions confirmed. It runs the collect commands that a plan from bundles asks for, and
 // returns nil if there is no plan.
-func planOn(t *testing.T, folders []string, args ...string) (plan *repair.Plan, file string) {
+func planOn(t *testing.T, folders []string, args ...string) (p *plan.Plan, file string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "plan.json")
 	for round := 0; ; round++ {
@@ -62,11 +63,11 @@ func planOn(t *testing.T, folders []string, args ...string) (plan *repair.Plan, 
 	if !exists(file) {
 		return nil, ""
 	}
-	plan = sure(repair.Decode([]byte(contentOf(file))))
-	for i := range plan.Actions {
-		plan.Actions[i].Confirmed = plan.Actions[i].Confirm
+	p = sure(plan.Decode([]byte(contentOf(file))))
+	for i := range p.Actions {
+		p.Actions[i].Confirmed = p.Actions[i].Confirm
 	}
-	return plan, put(file, string(sure(plan.Encode())))
+	return p, put(file, string(sure(p.Encode())))
 }
 
 // applyPatches writes the patches of a plan, and applies each to the directories of its node.

@@ -28,7 +28,11 @@ import (
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/assemble"
+	"kafsck/repair/plan"
 	"kafsck/report"
+	"kafsck/report/page"
+	"kafsck/report/repairs"
 )
 
 // pathRepair is kafsck repair PATH, which joins repair plan and repair apply --in-place.
@@ -49,7 +53,7 @@ type pathRepair struct {
 	target *repairrun.Target
 
 	// unshown is the plan if the text of the result stands for it.
-	unshown *report.RepairPlan
+	unshown *repairs.RepairPlan
 	// kept is nil unless this run has kept the ends of the logs.
 	kept *prestart.Result
 
@@ -175,14 +179,14 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		x.elections++
 		return x.beginAgain(ctx, s)
 	}
-	if need, ok := errors.AsType[*repair.NeedDetail](err); ok {
+	if need, ok := errors.AsType[*assemble.NeedDetail](err); ok {
 		x.app.Fail(exit.Refused)
 		return x.print(ctx, work, nil, nil, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, repairrun.WithNewBundles(x.repeat(), x.args, need)))
 	}
-	if running, ok := errors.AsType[*repair.Running](err); ok {
+	if running, ok := errors.AsType[*assemble.Running](err); ok {
 		dir := filepath.Clean(s.paths.Typed(running.Dir))
 		why := fmt.Errorf("%s: a running broker has locked this directory; nothing was changed. Run this again once it is down", dir)
-		return &exit.Failure{Bits: exit.Refused, Err: why, Steps: runbook.BeforePlanOn(&repair.Running{Dir: dir}, x.repeat(), s.paths.Progress)}
+		return &exit.Failure{Bits: exit.Refused, Err: why, Steps: runbook.BeforePlanOn(&assemble.Running{Dir: dir}, x.repeat(), s.paths.Progress)}
 	}
 	if _, unknown := errors.AsType[*repair.NeedRelease](err); unknown && alone {
 		return x.repairInLogDir(ctx, s)
@@ -237,26 +241,26 @@ func (x *pathRepair) repairInLogDir(ctx context.Context, alone *session) error {
 }
 
 // carryOut shows a plan unless --yes allows all of it, applies what the operator allows, and prints the steps.
-func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.RepairPlan, guide *runbook.InPlace) (err error) {
+func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.RepairPlan, guide *runbook.InPlace) (err error) {
 	a := x.app
-	plan := t.Plan
+	p := t.Plan
 	isAllowed := guide.MayChange()
 	mayChange := func(partition string) bool { // a new offset checkpoint brings the other partitions into the plan
 		return isAllowed(partition) && (x.target.Partitions == nil || slices.Contains(x.target.Partitions, partition))
 	}
-	if err := plan.Confirm(x.confirmable(plan)...); err != nil && len(plan.Actions) > 0 {
+	if err := p.Confirm(x.confirmable(p)...); err != nil && len(p.Actions) > 0 {
 		return exit.Usagef("--confirm: %v", err)
 	}
 	needless, fetched := guide.Needless()
 	t.Fetched = fetched
 	if len(needless) > 0 {
 		a.Fail(exit.Findings)
-		if err := plan.Select(nil, needless); err != nil {
+		if err := p.Select(nil, needless); err != nil {
 			return err
 		}
 		guide.JudgeAgain()
 	}
-	if err := x.checkRoomAside(plan, guide); err != nil {
+	if err := x.checkRoomAside(p, guide); err != nil {
 		return err
 	}
 	keepsEnds := guide.KeepsEnds()
@@ -265,7 +269,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 	}
 	t.KeepsEnds = keepsEnds
 	// Offer changes which actions count as confirmed, so it has to follow the text of the plan.
-	mustWait := slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() && !mayChange(a.Partition) })
+	mustWait := slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.ChangesLogs() && !mayChange(a.Partition) })
 	if x.yes && !mustWait && t.NeedsNoReview() {
 		x.unshown = t
 	} else if !a.JSON {
@@ -273,8 +277,8 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 			return err
 		}
 	}
-	offered := repairrun.Offer(plan, mayChange)
-	withheld := len(plan.Actions) - len(offered)
+	offered := repairrun.Offer(p, mayChange)
+	withheld := len(p.Actions) - len(offered)
 	if withheld > 0 && !a.JSON {
 		why := words.Quantity(withheld, "action") + " must wait, because segments are changed only after the replicas have been compared and their records kept"
 		fmt.Fprintf(a.Output(), "\n%s\n", strings.Join(steps.Wrap("NOT YET  ", why), "\n"))
@@ -290,7 +294,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		applies = applies && !guide.HasOnlyCopies()
 	}
 	if applies {
-		if err := refuseUnwritable(plan, runbook.OnPaths(plan.Paths...)("repair plan", slices.Concat(x.typedFlags(), []string{"--out", "plan.json"})...), "plan.json"); err != nil {
+		if err := refuseUnwritable(p, runbook.OnPaths(p.Paths...)("repair plan", slices.Concat(x.typedFlags(), []string{"--out", "plan.json"})...), "plan.json"); err != nil {
 			return err
 		}
 		opt := apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes"), Aside: x.aside}
@@ -298,12 +302,12 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 		if x.plan.leaders != nil {
 			opt.Fetched = x.plan.leaders.Files
 		}
-		guide.Done, err = applyPlan(ctx, a, plan, opt)
-		if ctx.Err() == nil && x.giveUpPatches(plan, err) {
+		guide.Done, err = applyPlan(ctx, a, p, opt)
+		if ctx.Err() == nil && x.giveUpPatches(p, err) {
 			return x.beginAgain(ctx, work.s)
 		}
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
-			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(plan, failureOf(failed), x.command())}
+			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(p, failureOf(failed), x.command())}
 		}
 		if err != nil {
 			return err
@@ -315,9 +319,9 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 				guide.Done.NotDone[i].Why = "that part of the log is fetched again instead, from the leader"
 			}
 		}
-		offered = slices.DeleteFunc(offered, (*repair.Action).Carried)
+		offered = slices.DeleteFunc(offered, (*plan.Action).Carried)
 	}
-	if len(offered)+withheld+plan.Findings() > 0 {
+	if len(offered)+withheld+p.Findings() > 0 {
 		a.Fail(exit.Findings)
 	}
 	list := guide.Steps(offered)
@@ -326,14 +330,14 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *report.Rep
 	} else if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) {
 		a.Fail(exit.Findings)
 	}
-	return x.print(ctx, work, plan, guide.Done, words.When(len(plan.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
+	return x.print(ctx, work, p, guide.Done, words.When(len(p.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
 }
 
 // agrees asks for the offered actions, and reports whether any is to be applied. Those that need confirmation get a
 // question for each kind.
-func (x *pathRepair) agrees(ctx context.Context, offered []*repair.Action) bool {
+func (x *pathRepair) agrees(ctx context.Context, offered []*plan.Action) bool {
 	if x.yes || !x.app.CanAsk() {
-		return x.yes && slices.ContainsFunc(offered, (*repair.Action).Carried)
+		return x.yes && slices.ContainsFunc(offered, (*plan.Action).Carried)
 	}
 	return repairrun.Interview(offered, func(question string) bool { return x.app.Ask(ctx, question) }) && ctx.Err() == nil
 }
@@ -347,7 +351,7 @@ func (x *pathRepair) finish(ctx context.Context, work *planning) error {
 	possible := u.HasJournal && !u.Undoing && !x.dryRun
 	agreed := possible && (x.yes || a.CanAsk() && a.Ask(ctx, "Finish the interrupted repair?"))
 	if !agreed {
-		return x.print(ctx, work, nil, nil, "Nothing was changed.", runbook.AfterInterruption(report.Commands(s.paths)))
+		return x.print(ctx, work, nil, nil, "Nothing was changed.", runbook.AfterInterruption(page.Commands(s.paths)))
 	}
 	done, err := u.FinishWith(ctx, askBeforeFinishing(s))
 	if err != nil {
@@ -361,7 +365,7 @@ func (x *pathRepair) finish(ctx context.Context, work *planning) error {
 }
 
 // print ends the output with the result, or else with a remark, and with the steps. plan and done may be nil.
-func (x *pathRepair) print(ctx context.Context, work *planning, plan *repair.Plan, done *repair.Done, remark string, list steps.List) error {
+func (x *pathRepair) print(ctx context.Context, work *planning, plan *plan.Plan, done *plan.Done, remark string, list steps.List) error {
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
@@ -382,7 +386,7 @@ func (x *pathRepair) print(ctx context.Context, work *planning, plan *repair.Pla
 			if x.unshown == nil {
 				fmt.Fprintln(w)
 			}
-			return (&report.Applied{Done: done, Remaining: &list, Brief: !work.s.paths.Full, Unshown: x.unshown}).Print(w)
+			return (&repairs.Applied{Done: done, Remaining: &list, Brief: !work.s.paths.Full, Unshown: x.unshown}).Print(w)
 		}
 		_, err := fmt.Fprintln(w, strings.Join(list.After([]string{remark}, true), "\n"))
 		return err

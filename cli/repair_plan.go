@@ -17,7 +17,7 @@ import (
 	"kafsck/cli/repairrun"
 	"kafsck/cli/request"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/starts"
@@ -26,7 +26,10 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 	"kafsck/repair"
-	"kafsck/report"
+	"kafsck/repair/assemble"
+	"kafsck/repair/plan"
+	"kafsck/report/page"
+	"kafsck/report/repairs"
 )
 
 type repairPlanOptions struct {
@@ -41,7 +44,7 @@ type repairPlanOptions struct {
 	all       bool
 	level     levelFlag
 	reinstate reinstateOptions
-	voters    []repair.Controller
+	voters    []plan.Controller
 	// epochsFirst is repair.BuildOptions.EpochsFirst.
 	epochsFirst bool
 	// movesAside is set if the logs that have to be fetched again get an action, as far as the running cluster allows.
@@ -53,7 +56,7 @@ type repairPlanOptions struct {
 }
 
 func newRepairPlanCommand(a *console.App) *cobra.Command {
-	o := &repairPlanOptions{level: levelFlag(report.LevelBatches)}
+	o := &repairPlanOptions{level: levelFlag(page.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "plan PATH... [--out PLAN.json]",
 		Short: "Plan a repair and show what it would drop, without changing anything",
@@ -144,7 +147,7 @@ func runRepairPlan(ctx context.Context, a *console.App, r *request.Request, o *r
 	if o.reinstate.used {
 		return runReinstatePlan(ctx, a, r, o)
 	}
-	if report.Level(o.level) == report.LevelFiles {
+	if page.Level(o.level) == page.LevelFiles {
 		return exit.Usagef("--level files is not enough for a plan; use batches or records")
 	}
 	cuts, err := o.truncations()
@@ -177,11 +180,11 @@ func runRepairPlan(ctx context.Context, a *console.App, r *request.Request, o *r
 	work := s.planning()
 	t, err := o.build(ctx, work, cuts, scans)
 	plan := t.Plan
-	if need, ok := errors.AsType[*repair.NeedDetail](err); ok && !a.Quiet {
+	if need, ok := errors.AsType[*assemble.NeedDetail](err); ok && !a.Quiet {
 		return work.askFor(ctx, need, o.out, o.asked())
 	}
 	if err := work.end(ctx, err); err != nil {
-		if running, ok := errors.AsType[*repair.Running](err); ok {
+		if running, ok := errors.AsType[*assemble.Running](err); ok {
 			return &exit.Failure{Bits: exit.Refused, Err: running, Steps: runbook.BeforePlanOn(running, work.again(o.out, o.asked()), s.paths.Progress)}
 		}
 		return err
@@ -234,23 +237,23 @@ func (o *repairPlanOptions) open(ctx context.Context, a *console.App, r *request
 	if o.inPlace {
 		opt.Release = r.Kafka
 	}
-	opt.Records = report.Level(o.level) == report.LevelRecords
+	opt.Records = page.Level(o.level) == page.LevelRecords
 	opt.NowMs = time.Now().UnixMilli()
 	return openCase(ctx, a, r, c, &r.Input, opt)
 }
 
 // build judges the inputs and plans their repair. Pass the error to work.end.
-func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, scans []repair.Truncation) (*report.RepairPlan, error) {
+func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, scans []repair.Truncation) (*repairs.RepairPlan, error) {
 	s := work.s
 	a := s.app
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
-	t := &report.RepairPlan{Case: s.c, Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
+	t := &repairs.RepairPlan{Case: s.c, Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: page.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
 	namesActions := o.all || len(o.only) > 0
-	var refetches func(*repair.Plan) []repair.Refetched
+	var refetches func(*plan.Plan) []repair.Refetched
 	if o.movesAside {
 		o.leaders.LeftToStart = t.LeaveToStart
-		refetches = func(draft *repair.Plan) []repair.Refetched {
+		refetches = func(draft *plan.Plan) []repair.Refetched {
 			t.Plan = draft
 			return (&runbook.InPlace{State: s.stateWith(t)}).Refetches()
 		}
@@ -260,15 +263,15 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 		Leaders: o.leaders,
 		Kafsck:  version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Confirm: o.confirm, Truncate: cuts, Rescan: scans, Findings: s.findings,
 		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(o.only)+len(cuts)+len(scans) == 0,
-		LeavesToStart: func(p *incident.Partition, f *finding.Finding) bool {
+		LeavesToStart: func(p *model.Partition, f *finding.Finding) bool {
 			isLeft := o.inPlace && !namesActions && starts.IsLeftToStart(p, f)
-			isReplaced := p.Asked != nil && p.Asked.Outcome == incident.AskedOtherTopic
+			isReplaced := p.Asked != nil && p.Asked.Outcome == model.AskedOtherTopic
 			if isLeft && !isReplaced {
 				t.LeaveToStart(f)
 			}
 			return isLeft
 		},
-		Seen: func(p *incident.Partition) {
+		Seen: func(p *model.Partition) {
 			work.seen(p)
 			t.Add(p)
 			a.Fail(verdict.HotCopyStatus(p))

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // offered are the kinds of actions that answer what cases.json offers; cases without a word have a
@@ -66,11 +66,11 @@ func TestPlannedCases(t *testing.T) {
 		if errs != "" {
 			t.Errorf("%s: %s", c.ID, errs)
 		}
-		var p *repair.Plan
+		var p *plan.Plan
 		for line := range strings.Lines(out) {
 			if strings.HasPrefix(line, `{"type":"repair-plan"`) {
 				var err error
-				if p, err = repair.Decode([]byte(line)); err != nil {
+				if p, err = plan.Decode([]byte(line)); err != nil {
 					t.Errorf("%s: %v", c.ID, err)
 				}
 			}
@@ -122,18 +122,18 @@ func TestPlanReads(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "cases")
 	work := t.TempDir()
-	plan, out := filepath.Join(work, "plan.json"), filepath.Join(work, "out")
-	if code, _, errs := kafsck("repair", "plan", filepath.Join(dir, "BR-25b"), "--out", plan); code != 1 {
+	planFile, out := filepath.Join(work, "plan.json"), filepath.Join(work, "out")
+	if code, _, errs := kafsck("repair", "plan", filepath.Join(dir, "BR-25b"), "--out", planFile); code != 1 {
 		t.Fatal(errs)
 	}
-	if code, _, errs := kafsck("repair", "apply", plan, "--out", out); code != 0 {
+	if code, _, errs := kafsck("repair", "apply", planFile, "--out", out); code != 0 {
 		t.Fatal(errs)
 	}
-	b, err := os.ReadFile(plan)
+	b, err := os.ReadFile(planFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := repair.Decode(b)
+	p, err := plan.Decode(b)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,8 +16,12 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
-	"kafsck/repair"
-	"kafsck/report"
+	"kafsck/repair/adopt"
+	"kafsck/repair/assemble"
+	"kafsck/repair/plan"
+	"kafsck/repair/rebuild"
+	"kafsck/repair/reinstate"
+	"kafsck/report/repairs"
 )
 
 // reinstateOptions are the flags of repair plan that bring back deleted topics or lost metadata.
@@ -63,7 +67,7 @@ func (o *reinstateOptions) check() error {
 }
 
 // voters returns the value of --controller for a plan that keeps the metadata.
-func (o *reinstateOptions) voters() ([]repair.Controller, error) {
+func (o *reinstateOptions) voters() ([]plan.Controller, error) {
 	if !o.controllerGiven {
 		return nil, nil
 	}
@@ -136,7 +140,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, r *request.Request, o
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	work := s.planning()
-	opt := repair.ReinstateOptions{Kafsck: version(), Kafka: r.KafkaOrLatest(), KafkaNamed: r.NamesKafka(), Now: time.Now(),
+	opt := reinstate.Options{Kafsck: version(), Kafka: r.KafkaOrLatest(), KafkaNamed: r.NamesKafka(), Now: time.Now(),
 		Typed: s.paths.Typed, Seen: work.seen, Hash: work.hash, Progress: work.hashed}
 	if len(own.with) > 0 {
 		earlier, err := input.Discover(a, own.with, r.Input.Brokers)
@@ -146,23 +150,23 @@ func runReinstatePlan(ctx context.Context, a *console.App, r *request.Request, o
 		defer earlier.Close()
 		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true, Quick: r.Quick}), input.Locate(earlier)
 	}
-	var plan *repair.Plan
+	var plan *plan.Plan
 	if own.rebuild {
-		plan, err = repair.PlanMetadata(ctx, s.inc, controllers, opt)
+		plan, err = rebuild.Plan(ctx, s.inc, controllers, opt)
 	} else {
-		plan, err = repair.PlanAdoption(ctx, s.inc, topics, opt)
+		plan, err = adopt.Plan(ctx, s.inc, topics, opt)
 	}
-	replan := report.Replan{Adopt: own.adopt, With: slices.Concat(own.with, r.Paths), Bundles: s.scope.Bundles != ""}
-	if waiting, ok := errors.AsType[*repair.NotReady](err); ok && !a.Quiet {
+	replan := repairs.Replan{Adopt: own.adopt, With: slices.Concat(own.with, r.Paths), Bundles: s.scope.Bundles != ""}
+	if waiting, ok := errors.AsType[*adopt.NotReady](err); ok && !a.Quiet {
 		s.progress.Finish()
-		t := &report.AdoptionSteps{NotReady: waiting, Replan: replan, Paths: s.paths}
+		t := &repairs.AdoptionSteps{NotReady: waiting, Replan: replan, Paths: s.paths}
 		if !a.JSON {
 			a.Fail(exit.Refused)
 			return finishError(ctx, t.Print(a.Stdout))
 		}
 		a.JSONWriter("repair plan").Steps(t.Steps())
 	}
-	if need, ok := errors.AsType[*repair.NeedDetail](err); ok && !a.Quiet {
+	if need, ok := errors.AsType[*assemble.NeedDetail](err); ok && !a.Quiet {
 		return work.askFor(ctx, need, o.out, own.asked())
 	}
 	if err := work.end(ctx, err); err != nil {
@@ -180,7 +184,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, r *request.Request, o
 		ctx = a.Committed(ctx)
 		s.run.Record(a, o.out)
 	}
-	t := &report.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Asked: own.asked(), Replan: replan}
+	t := &repairs.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Asked: own.asked(), Replan: replan}
 	runbook.CompleteContinuation(s.stateWith(t))
 	return work.printPlan(ctx, t)
 }

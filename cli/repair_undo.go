@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair/apply"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 func newRepairUndoCommand(a *console.App) *cobra.Command {
@@ -53,7 +53,7 @@ func runRepairUndo(ctx context.Context, a *console.App, path string) error {
 	case a.JSON:
 		j := a.JSONWriter("repair undo")
 		j.Line(undoneLine{"repair-undone", u.Plan, u.Roots, u.Files, u.Taken})
-		j.Summary(&report.Scope{}, a.Bits, false)
+		j.Summary(&page.Scope{}, a.Bits, false)
 		return j.Err()
 	case a.Quiet:
 		return nil

@@ -18,13 +18,16 @@ import (
 	"kafsck/cli/request"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/report"
+	"kafsck/report/diagnosis"
+	"kafsck/report/document"
+	"kafsck/report/dumptext"
 )
 
 type reportOptions struct {
@@ -37,12 +40,12 @@ type reportOptions struct {
 	schemas     input.FileList
 }
 
-var reportFormats = map[string]func(*report.Document, io.Writer) error{
-	".html": (*report.Document).HTML, ".htm": (*report.Document).HTML, ".md": (*report.Document).Markdown,
+var reportFormats = map[string]func(*document.Document, io.Writer) error{
+	".html": (*document.Document).HTML, ".htm": (*document.Document).HTML, ".md": (*document.Document).Markdown,
 }
 
 func newReportCommand(a *console.App) *cobra.Command {
-	o := &reportOptions{values: dump.ValueFormat(report.ValueAuto)}
+	o := &reportOptions{values: dump.ValueFormat(dumptext.ValueAuto)}
 	cmd := &cobra.Command{
 		Use:   "report PATH... --out FILE",
 		Short: "Write an incident report as one HTML or Markdown file",
@@ -70,7 +73,7 @@ when, what was lost for good, and what each application has to know.` + pathHelp
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "write the new `FILE`, whose name ends in .html or .md")
 	f.IntVar(&o.records, "records", 0, "show the keys and values of the first `N` lost records of each partition")
-	f.Var(&o.values, "value-format", "how --records shows them: "+words.Join(report.ValueFormats, ", "))
+	f.Var(&o.values, "value-format", "how --records shows them: "+words.Join(dumptext.ValueFormats, ", "))
 	addSchemasFlag(f, &o.schemas)
 	addInputFlags(f)
 	addManifestFlag(f)
@@ -113,9 +116,9 @@ func runReport(ctx context.Context, a *console.App, r *request.Request, o *repor
 	return nil
 }
 
-func collectReport(ctx context.Context, a *console.App, r *request.Request, o *reportOptions) (*report.Document, error) {
-	format := report.ValueFormat(o.values)
-	schemas, err := dump.LoadSchemas(ctx, a, o.schemas, r.Paths, dump.SchemaUse{Shows: format == report.ValueSchema})
+func collectReport(ctx context.Context, a *console.App, r *request.Request, o *reportOptions) (*document.Document, error) {
+	format := dumptext.ValueFormat(o.values)
+	schemas, err := dump.LoadSchemas(ctx, a, o.schemas, r.Paths, dump.SchemaUse{Shows: format == dumptext.ValueSchema})
 	if err != nil {
 		return nil, err
 	}
@@ -135,13 +138,13 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	s.scope.HotCopies = s.inc.HotCopies
 	s.allowTrial(ctx)
 	s.openVerdict(verdict.Question{FailOn: o.failOn})
-	newDocument := func(inc *incident.Incident) *report.Document {
-		t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: s.scope.Verdict.OneBroker}
-		doc := &report.Document{Triage: t, Version: a.Version, Topics: r.Input.Topics, Partitions: r.Input.PartitionPatterns(), Acks: opt.Acks != nil, SinceMs: s.opt.Known.PastUntilMs()}
+	newDocument := func(inc *incident.Incident) *document.Document {
+		t := &diagnosis.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: s.scope.Verdict.OneBroker}
+		doc := &document.Document{Triage: t, Version: a.Version, Topics: r.Input.Topics, Partitions: r.Input.PartitionPatterns(), Acks: opt.Acks != nil, SinceMs: s.opt.Known.PastUntilMs()}
 		doc.Begin(inc)
 		return doc
 	}
-	add := func(doc *report.Document, p *incident.Partition) {
+	add := func(doc *document.Document, p *model.Partition) {
 		if o.records == 0 {
 			narrate.DropKeys(p)
 		}
@@ -152,10 +155,10 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	}
 	defer schemas.Report(a)
 	// whole is the report on the entire incident, if the inputs no longer report all of it.
-	var whole *report.Document
+	var whole *document.Document
 	ofWhole := verdict.Open(s.inputs, verdict.Question{})
 	var findingsOfWhole []finding.Finding
-	addToWhole := func(p *incident.Partition) {
+	addToWhole := func(p *model.Partition) {
 		ofWhole.Add(p)
 		add(whole, p)
 	}

@@ -11,13 +11,16 @@ import (
 	"kafsck/cli/repairrun"
 	"kafsck/cli/request"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 	"kafsck/report"
+	"kafsck/report/repairs"
 )
 
 type salvageOptions struct {
@@ -121,9 +124,9 @@ func salvageReplicas(ctx context.Context, a *console.App, r *request.Request, o 
 	work := s.planning()
 	var lost verdict.Totals
 	var absent []int32
-	plan, err := repair.Salvage(ctx, s.inc, repair.SalvageOptions{
+	plan, err := salvage.Salvage(ctx, s.inc, salvage.SalvageOptions{
 		Kafsck: version(), Kafka: release, Now: time.Now(), Prefer: prefer, Typed: s.paths.Typed,
-		Seen: func(p *incident.Partition) {
+		Seen: func(p *model.Partition) {
 			work.seen(p)
 			absent = append(absent, verdict.AbsentBrokers(p)...)
 			lost.Add(verdict.Total(p.Topic, p.Losses))
@@ -149,7 +152,7 @@ func salvageReplicas(ctx context.Context, a *console.App, r *request.Request, o 
 		ctx = a.Committed(ctx)
 	}
 	s.scope.HotCopies = s.inc.HotCopies
-	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: r.Paths, Lost: lost}
+	t := &repairs.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: r.Paths, Lost: lost}
 	if o.out != "" {
 		if t.Done, err = applyPlan(ctx, a, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: r.Paths}); err != nil {
 			return err
@@ -173,7 +176,7 @@ func (o *salvageOptions) beginOutput(ctx context.Context, a *console.App, inputs
 }
 
 // applyPlan applies a plan with a progress bar.
-func applyPlan(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options) (*repair.Done, error) {
+func applyPlan(ctx context.Context, a *console.App, plan *plan.Plan, opt apply.Options) (*plan.Done, error) {
 	bar := &console.ApplyProgress{App: a}
 	opt.Kafsck, opt.Progress = version(), bar.Update
 	done, err := apply.Run(ctx, plan, opt)

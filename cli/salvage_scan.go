@@ -17,9 +17,11 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/carve"
 	"kafsck/report"
+	"kafsck/report/page"
+	"kafsck/report/repairs"
 	"kafsck/segment"
 )
 
@@ -50,7 +52,7 @@ func runSalvageScan(ctx context.Context, a *console.App, r *request.Request, o *
 		return err
 	}
 	defer plan.Close()
-	opt := repair.CarveOptions{File: o.scan, Size: file.Size, Within: file.Within, WithinID: file.TopicID, Hash: o.out+o.plan != "", Hole: file.Hole, Match: r.Input.Selects}
+	opt := carve.CarveOptions{File: o.scan, Size: file.Size, Within: file.Within, WithinID: file.TopicID, Hash: o.out+o.plan != "", Hole: file.Hole, Match: r.Input.Selects}
 	if len(r.Paths) > 0 {
 		c, err := input.Discover(a, r.Paths, r.Input.Brokers)
 		if err != nil {
@@ -70,7 +72,7 @@ func runSalvageScan(ctx context.Context, a *console.App, r *request.Request, o *
 	}
 	bar := a.NewScanProgress(file.Size)
 	opt.Progress = bar.Add
-	found, err := repair.Carve(ctx, file, opt)
+	found, err := carve.Carve(ctx, file, opt)
 	bar.Finish()
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
@@ -82,7 +84,7 @@ func runSalvageScan(ctx context.Context, a *console.App, r *request.Request, o *
 	if opt.Known != nil && !a.JSON {
 		a.ComplainAll(opt.Known.Errors)
 	}
-	t := &report.Carving{Carving: found, PlanFile: o.plan, Typed: r.Paths, WithOut: scanAgain(r, o)}
+	t := &repairs.Carving{Carving: found, PlanFile: o.plan, Typed: r.Paths, WithOut: scanAgain(r, o)}
 	t.Join = func(partition string, dirs []string) string {
 		return r.On(slices.Concat(r.Paths, dirs)...).Command("salvage", "--partition", partition, "--out", "joined")
 	}
@@ -107,7 +109,7 @@ func runSalvageScan(ctx context.Context, a *console.App, r *request.Request, o *
 			j.CarvedPlan(t.Plan, t.Done)
 		}
 		j.Errors(found.KnownErrors)
-		scope := report.Scope{Partitions: len(found.Logs), Batches: found.Batches, Bytes: found.Size, BytesVerified: carvedBytes(found), Errors: len(found.Unread) + len(found.KnownErrors)}
+		scope := page.Scope{Partitions: len(found.Logs), Batches: found.Batches, Bytes: found.Size, BytesVerified: carvedBytes(found), Errors: len(found.Unread) + len(found.KnownErrors)}
 		j.Summary(&scope, a.Bits, false)
 		return finishError(ctx, j.Err())
 	case a.Quiet:
@@ -118,13 +120,13 @@ func runSalvageScan(ctx context.Context, a *console.App, r *request.Request, o *
 }
 
 // writeCarved plans the logs, and writes the plan or carries it out.
-func writeCarved(ctx context.Context, a *console.App, r *request.Request, t *report.Carving, file *repairrun.PlanFile, o *salvageOptions, keepOut []string) error {
+func writeCarved(ctx context.Context, a *console.App, r *request.Request, t *repairs.Carving, file *repairrun.PlanFile, o *salvageOptions, keepOut []string) error {
 	if t.Stats.Unread > 0 || t.SHA256 == "" {
 		t.NotWritten = fmt.Sprintf("%d bytes of %s could not be read, and a plan needs the SHA-256 of the entire file. Copy it with GNU ddrescue, which fills unreadable bytes with zeros, and scan the copy.", t.Stats.Unread, o.scan)
 		t.PlanFile = ""
 		return nil
 	}
-	plan, err := t.Carving.Plan(repair.CarvePlanOptions{Kafsck: version(), Kafka: r.KafkaOrLatest(), Now: time.Now()})
+	plan, err := t.Carving.Plan(carve.CarvePlanOptions{Kafsck: version(), Kafka: r.KafkaOrLatest(), Now: time.Now()})
 	if err != nil {
 		return &exit.Failure{Bits: exit.Incomplete, Err: err}
 	}
@@ -136,7 +138,7 @@ func writeCarved(ctx context.Context, a *console.App, r *request.Request, t *rep
 	return err
 }
 
-func carvedBytes(t *repair.Carving) int64 {
+func carvedBytes(t *carve.Carving) int64 {
 	var n int64
 	for i := range t.Logs {
 		n += t.Logs[i].Bytes

@@ -19,9 +19,11 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/diagnosis"
+	"kafsck/report/page"
 )
 
 // session is the inputs of one command, discovered and opened, with what its
@@ -33,8 +35,8 @@ type session struct {
 	c        *logdir.Case
 	inc      *incident.Incident
 	opt      incident.Options // with which inc was opened
-	scope    report.Scope
-	paths    *report.Paths
+	scope    page.Scope
+	paths    *page.Paths
 	progress *console.Progress
 	// read selects the partitions whose .log files are read; nil selects none.
 	read func(topic string, partition int32) bool
@@ -56,7 +58,7 @@ type session struct {
 	question     *restorecall.Question
 	isUnanswered bool
 	// diffRecords is nil without diff --records.
-	diffRecords *report.DiffRecords
+	diffRecords *diagnosis.DiffRecords
 
 	// done is how far the operator has come. It is nil for a verb that does not ask.
 	done *folder.Progress
@@ -116,7 +118,7 @@ func (s *session) open(ctx context.Context, opt incident.Options, logBytes int64
 	s.run = s.req.Folder
 	opt.StoppedUnlessProved = input.RepairedAfterCrash(s.c) || s.run.PlannedAfterCrash()
 	if opt.Known == nil && (s.run != nil || len(s.req.Before) > 0) {
-		opt.Known = new(incident.KnownList) // the closing check adds to it
+		opt.Known = new(knownfile.List) // the closing check adds to it
 	}
 	s.progress = s.app.NewProgress(logBytes)
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
@@ -32,8 +32,8 @@ func (s *session) checkLeaders(leaders map[string]int32) error {
 // checkDead refuses a --dead that is mistyped, since its steps format the broker's disks.
 func (s *session) checkDead(ids []int32) error {
 	for _, id := range ids {
-		isVoter := slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool { return cl.WasVoter(id) })
-		isReplaced := slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool {
+		isVoter := slices.ContainsFunc(s.inc.Clusters, func(cl *model.Cluster) bool { return cl.WasVoter(id) })
+		isReplaced := slices.ContainsFunc(s.inc.Clusters, func(cl *model.Cluster) bool {
 			isOnlyFormatted := cl.IsBroker(id) && cl.Broker(id) != nil && !cl.Broker(id).HasPartitions()
 			return isOnlyFormatted || cl.HasNewVoterDisk(id)
 		})
@@ -88,7 +88,7 @@ func (s *session) hasDisksOf(id int32) bool {
 }
 
 func (s *session) hasBroker(id int32) bool {
-	return s.hasDisksOf(id) || slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool {
+	return s.hasDisksOf(id) || slices.ContainsFunc(s.inc.Clusters, func(cl *model.Cluster) bool {
 		return cl.State != nil && cl.State.Brokers[id] != nil
 	})
 }

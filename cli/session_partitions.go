@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/cli/input"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
@@ -17,8 +17,8 @@ import (
 
 // partitions judges and counts all partitions, and collects their exit bits. It ends early if the user interrupts,
 // which the caller learns from the context.
-func (s *session) partitions(ctx context.Context, bits func(*incident.Partition) verdict.Status) iter.Seq[*incident.Partition] {
-	return func(yield func(*incident.Partition) bool) {
+func (s *session) partitions(ctx context.Context, bits func(*model.Partition) verdict.Status) iter.Seq[*model.Partition] {
+	return func(yield func(*model.Partition) bool) {
 		source := s.inc.SomePartitions(ctx, s.shard.Has)
 		if s.merged != nil {
 			source = s.merged.Partitions(ctx)
@@ -49,7 +49,7 @@ func (s *session) partitions(ctx context.Context, bits func(*incident.Partition)
 }
 
 // noBits is for a verb whose exit code does not come from single partitions.
-func noBits(*incident.Partition) verdict.Status { return 0 }
+func noBits(*model.Partition) verdict.Status { return 0 }
 
 // errors are the failed reads that belong to no partition.
 func (s *session) errors() []logdir.PathError { return slices.Concat(s.c.Errors, s.inc.Errors, s.late) }

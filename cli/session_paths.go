@@ -9,24 +9,25 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // newPaths returns the settings with which the printers name things and decide how much to show.
-func (s *session) newPaths(opt *incident.Options) *report.Paths {
+func (s *session) newPaths(opt *incident.Options) *page.Paths {
 	r := s.req
 	stopped := r.InForce().Last(statement.Stopped) == statement.On
 	table := nodes.Of(s.inc)
 	withoutDirectory, unread := splitErrors(s.errors())
-	return &report.Paths{
+	return &page.Paths{
 		WithoutDirectory: withoutDirectory, UnreadPaths: unread, HasEmptyFolder: slices.ContainsFunc(s.c.Errors, logdir.PathError.HasNoLogDir),
 		Unused: console.UnusedPaths(r.OutDir()), Unfiltered: s.unfilteredCommand(), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: r.CommandsOnDisk(s.unpacked(), s.scope.Bundles != ""),
-		Ambiguous: input.AmbiguousNames(s.c, s.in), Mixed: report.MixedClusters(s.c.Brokers),
+		Ambiguous: input.AmbiguousNames(s.c, s.in), Mixed: page.MixedClusters(s.c.Brokers),
 		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, CommandConfig: r.CommandConfig, ReleaseNamed: r.NamesKafka(), Full: r.Full, Proof: s.in.NamesPartitions(), OutDir: r.OutDir(),
 		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: r.TypedPaths(),
 		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
@@ -46,7 +47,7 @@ func isDenied(e logdir.PathError) bool { return errors.Is(e.Err, fs.ErrPermissio
 // splitErrors returns the partitions that have no directory, and the paths of the other errors.
 func splitErrors(list []logdir.PathError) (partitions, paths []string) {
 	for _, e := range list {
-		if missing, ok := errors.AsType[*incident.NoDirectoryError](e.Err); ok {
+		if missing, ok := errors.AsType[*model.NoDirectoryError](e.Err); ok {
 			partitions = append(partitions, missing.Partitions...)
 		} else {
 			paths = append(paths, e.Path)

@@ -9,7 +9,7 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // shardedOutputs are the outputs of the verbs that can be split. A run and a merge share them.
@@ -45,7 +45,7 @@ func (s *session) answer(ctx context.Context, q shard.Question) error {
 // writeAnswer writes the output of a run or a merge, and collects its metrics.
 func (s *session) writeAnswer(ctx context.Context, q shard.Question, inputs metrics.Inputs) error {
 	if s.app.Metrics != nil {
-		s.results = &metrics.Results{Compared: q.Level != report.LevelFiles, Checked: q.Verb == "triage" || q.Verb == "check", Scope: &s.scope, Inputs: inputs}
+		s.results = &metrics.Results{Compared: q.Level != page.LevelFiles, Checked: q.Verb == "triage" || q.Verb == "check", Scope: &s.scope, Inputs: inputs}
 	}
 	err := s.writeOutput(ctx, shardedOutputs[q.Verb](s, q))
 	if err == nil && s.results != nil {
@@ -62,7 +62,7 @@ func (s *session) resultFlags(q shard.Question) []string {
 	if checksFiles && q.FailOn != finding.Warning {
 		flags = append(flags, "--fail-on="+q.FailOn.String())
 	}
-	if q.Verb == "check" && q.Level != report.LevelBatches {
+	if q.Verb == "check" && q.Level != page.LevelBatches {
 		flags = append(flags, "--level="+string(q.Level))
 	}
 	if s.opt.All {

@@ -6,7 +6,8 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
-	"kafsck/report"
+	"kafsck/report/page"
+	"kafsck/report/repairs"
 )
 
 // This file makes the one answer of a run. The printers find it in the scope.
@@ -22,7 +23,7 @@ func (s *session) ending(findings []finding.Finding) verdict.Ending {
 // state returns all that the steps depend on, apart from a verb's own question.
 func (s *session) state() runbook.State {
 	v := verdict.Finish(s.scope.Verdict, s.ending(slices.Concat(s.scope.NodeFindings, s.nodeNotes)))
-	return runbook.NewState(v, report.Commands(s.paths), s.scope.Metadata, s.scope.HotCopies)
+	return runbook.NewState(v, page.Commands(s.paths), s.scope.Metadata, s.scope.HotCopies)
 }
 
 // decide answers a verb's question, once the last partition has been added.
@@ -37,6 +38,6 @@ func asks(verb string) func() runbook.Question {
 }
 
 // stateWith returns the state with a plan that has been made.
-func (s *session) stateWith(t *report.RepairPlan) runbook.State {
+func (s *session) stateWith(t *repairs.RepairPlan) runbook.State {
 	return runbook.With(s.state(), t.Question())
 }

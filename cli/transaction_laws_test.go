@@ -12,11 +12,12 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // TestVerbsAgreeOnTransactions checks that txns, the plan, the export and the closing check give each transaction the
@@ -168,7 +169,7 @@ func requireOneOutcome(t *testing.T, dir string) {
 	}
 }
 
-func plannedTransactions(t *testing.T, dir string) []repair.CrashTxn {
+func plannedTransactions(t *testing.T, dir string) []plan.CrashTxn {
 	file := filepath.Join(t.TempDir(), "plan.json")
 	stopped := !strings.Contains(t.Name(), "hot") // a false statement would make the plan judge another incident
 	kafsck("repair", "plan", fmt.Sprint("--stopped=", stopped), "--out", file, dir)
@@ -176,7 +177,7 @@ func plannedTransactions(t *testing.T, dir string) []repair.CrashTxn {
 	if err != nil {
 		return nil // there is nothing to repair
 	}
-	plan, err := repair.Decode(stored)
+	plan, err := plan.Decode(stored)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,10 +194,10 @@ func commitsOfTheClosingCheck(t *testing.T, dir string) map[transactionStart]boo
 	}
 	defer c.Close()
 	inc := incident.Open(c, incident.Options{Compare: true, Transactions: true})
-	var partitions []*incident.Partition
+	var partitions []*model.Partition
 	result := closing.Check(t.Context(), []*incident.Incident{inc}, inc, closing.Options{
 		Skips:    func(string) bool { return true }, // only the judgement of the first evidence matters here
-		Judged:   func(p *incident.Partition) { partitions = append(partitions, p) },
+		Judged:   func(p *model.Partition) { partitions = append(partitions, p) },
 		Finished: func() {},
 	})
 	commits := map[transactionStart]bool{}

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/starts"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // allowTrial lets the steps plan the repair of some logs before they ask for it. The plan is made once, and never written.
@@ -17,17 +18,17 @@ func (s *session) allowTrial(ctx context.Context) {
 	if s.merged != nil || s.scope.Bundles != "" || s.scope.Preliminary {
 		return
 	}
-	var plan *repair.Plan
+	var p *plan.Plan
 	var tried []string
-	s.paths.TryPlan = func(partitions []string) *repair.Plan {
+	s.paths.TryPlan = func(partitions []string) *plan.Plan {
 		partitions = slices.Sorted(slices.Values(partitions))
 		if slices.Equal(partitions, tried) {
-			return plan
+			return p
 		}
 		tried = partitions
 		refs := s.inc.Refs()
 		// If this fails, the steps ask for the repair, which then reports the cause.
-		plan, _ = repair.Build(ctx, s.inc.With(func(o *incident.Options) { o.GivenDisksOnly = true }), repair.BuildOptions{
+		p, _ = repair.Build(ctx, s.inc.With(func(o *incident.Options) { o.GivenDisksOnly = true }), repair.BuildOptions{
 			Kafsck: version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(),
 			Findings: append([]finding.Finding{}, s.findings...), MissingFiles: true, LeavesToStart: starts.IsLeftToStart,
 			Partitions: func(i int) bool {
@@ -35,6 +36,6 @@ func (s *session) allowTrial(ctx context.Context) {
 				return isNamed
 			},
 		})
-		return plan
+		return p
 	}
 }

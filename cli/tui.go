@@ -20,8 +20,9 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 	"kafsck/tui"
+	"kafsck/tui/state"
 )
 
 // tuiOptions are the flags of kafsck tui.
@@ -123,11 +124,11 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
 	err := tui.Run(ctx, tui.Options{
-		Open:    func(opening context.Context) (*tui.Source, error) { return b.open(ctx, opening, a) },
+		Open:    func(opening context.Context) (*state.Source, error) { return b.open(ctx, opening, a) },
 		Files:   b.loneFiles(a),
 		Command: b.req.Command,
 		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.req.Paths, write) },
-		Export: func(ctx context.Context, name string, chosen tui.Selection) (string, error) {
+		Export: func(ctx context.Context, name string, chosen state.Selection) (string, error) {
 			return b.export(ctx, a, name, chosen)
 		},
 		Theme: b.theme,
@@ -166,7 +167,7 @@ func silenced(a *console.App) *console.App {
 
 // open finds the inputs and reads their metadata; nothing is judged yet. browsing lasts as long as the browser, and ctx only
 // for this call.
-func (b browse) open(browsing, ctx context.Context, a *console.App) (*tui.Source, error) {
+func (b browse) open(browsing, ctx context.Context, a *console.App) (*state.Source, error) {
 	c, err := b.discover()
 	if err != nil {
 		return nil, err
@@ -190,8 +191,8 @@ func (b browse) open(browsing, ctx context.Context, a *console.App) (*tui.Source
 		around.close()
 		s.close()
 	}
-	return &tui.Source{
-		Quick: true, Selects: b.req.Input.Selects, Commands: report.Commands(s.paths), Closing: s.scope.Closing, BeforeRepair: s.scope.BeforeRepair,
+	return &state.Source{
+		Quick: true, Selects: b.req.Input.Selects, Commands: page.Commands(s.paths), Closing: s.scope.Closing, BeforeRepair: s.scope.BeforeRepair,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.req.Input.Selects),
 		Typed: s.paths.Typed, Close: closeAll, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
 		Named: namedDirectory(c, b.req.Paths), DirectoryOf: around.of,

@@ -9,12 +9,12 @@ import (
 	"kafsck/cli/dump"
 	"kafsck/cli/exportrun"
 	"kafsck/cli/input"
-	"kafsck/tui"
+	"kafsck/tui/state"
 )
 
 // export runs kafsck export for the records that the user chose in the browser, and returns
 // what that prints.
-func (b browse) export(ctx context.Context, a *console.App, name string, chosen tui.Selection) (string, error) {
+func (b browse) export(ctx context.Context, a *console.App, name string, chosen state.Selection) (string, error) {
 	o := &exportrun.Options{Input: b.req.Input, Out: name, Selectors: dump.Selectors{Lost: chosen.Lost}}
 	if strings.EqualFold(filepath.Ext(name), ".csv") {
 		o.Format = exportrun.FormatCSV // the browser has no --format

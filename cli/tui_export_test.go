@@ -13,7 +13,7 @@ import (
 	"kafsck/export"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/tui"
+	"kafsck/tui/state"
 )
 
 func TestBrowserSavesThroughTheExport(t *testing.T) {
@@ -21,8 +21,8 @@ func TestBrowserSavesThroughTheExport(t *testing.T) {
 	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	a := &console.App{}
 	b := browse{req: plainRequest("tui", dir), discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
-	pick := func(broker int, from, to int64) tui.RecordRange {
-		return tui.RecordRange{Partition: partition, Log: fmt.Sprintf("broker-%d/%s/00000000000000000000.log", broker, partition), From: from, To: to}
+	pick := func(broker int, from, to int64) state.RecordRange {
+		return state.RecordRange{Partition: partition, Log: fmt.Sprintf("broker-%d/%s/00000000000000000000.log", broker, partition), From: from, To: to}
 	}
 	span := func(broker int, from, to int64, lost bool) (records []string) {
 		for offset := from; offset < to; offset++ {
@@ -31,14 +31,14 @@ func TestBrowserSavesThroughTheExport(t *testing.T) {
 		return records
 	}
 	for _, c := range []struct {
-		chosen tui.Selection
+		chosen state.Selection
 		want   []string
 	}{
-		{tui.Selection{Lost: true}, span(1, 100, 200, true)},
-		{tui.Selection{Lost: true, Quick: true, Topic: "unclean-demo"}, span(1, 100, 200, true)},
-		{tui.Selection{Lost: true, Ranges: []tui.RecordRange{pick(1, 150, 151), pick(1, 101, 102)}}, []string{"1 101 true", "1 150 true"}},
-		{tui.Selection{Ranges: []tui.RecordRange{pick(2, 105, 106), pick(1, 105, 106), pick(1, 7, 8)}}, []string{"1 7 false", "1 105 false", "2 105 false"}},
-		{tui.Selection{Partitions: []string{partition}, Ranges: []tui.RecordRange{pick(2, 0, math.MaxInt64)}}, span(2, 0, 120, false)},
+		{state.Selection{Lost: true}, span(1, 100, 200, true)},
+		{state.Selection{Lost: true, Quick: true, Topic: "unclean-demo"}, span(1, 100, 200, true)},
+		{state.Selection{Lost: true, Ranges: []state.RecordRange{pick(1, 150, 151), pick(1, 101, 102)}}, []string{"1 101 true", "1 150 true"}},
+		{state.Selection{Ranges: []state.RecordRange{pick(2, 105, 106), pick(1, 105, 106), pick(1, 7, 8)}}, []string{"1 7 false", "1 105 false", "2 105 false"}},
+		{state.Selection{Partitions: []string{partition}, Ranges: []state.RecordRange{pick(2, 0, math.MaxInt64)}}, span(2, 0, 120, false)},
 	} {
 		name := filepath.Join(t.TempDir(), "saved.jsonl")
 		if _, err := b.export(t.Context(), a, name, c.chosen); err != nil {
@@ -58,20 +58,20 @@ func TestBrowserSavesThroughTheExport(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%+v: saved %v, want %v", c.chosen, got, c.want)
 		}
-		_, err = b.export(t.Context(), a, name, tui.Selection{Lost: true})
+		_, err = b.export(t.Context(), a, name, state.Selection{Lost: true})
 		if after, _ := os.ReadFile(name); err == nil || !bytes.Equal(after, saved) {
 			t.Errorf("an existing file was overwritten: %v", err)
 		}
 	}
 	table := filepath.Join(t.TempDir(), "saved.csv")
-	if _, err := b.export(t.Context(), a, table, tui.Selection{Lost: true}); err != nil {
+	if _, err := b.export(t.Context(), a, table, state.Selection{Lost: true}); err != nil {
 		t.Fatal(err)
 	}
 	if text, _ := os.ReadFile(table); !bytes.Contains(text, []byte(",onlyleader-1,")) {
 		t.Errorf("this is not a table of readable values: %.300s", text)
 	}
 	inside := filepath.Join(dir, "broker-1", "saved.jsonl")
-	_, err := b.export(t.Context(), a, inside, tui.Selection{Lost: true})
+	_, err := b.export(t.Context(), a, inside, state.Selection{Lost: true})
 	if _, missing := os.Stat(inside); err == nil || missing == nil {
 		t.Errorf("a file was written into an input: %v", err)
 	}
@@ -82,7 +82,7 @@ func TestBrowserSavesDecodedValues(t *testing.T) {
 	a := &console.App{}
 	b := browse{req: plainRequest("tui", dir), discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
 	table := filepath.Join(t.TempDir(), "saved.csv")
-	if _, err := b.export(t.Context(), a, table, tui.Selection{Topic: "avro"}); err != nil {
+	if _, err := b.export(t.Context(), a, table, state.Selection{Topic: "avro"}); err != nil {
 		t.Fatal(err)
 	}
 	_, want, _ := kafsck("export", "--format", "csv", "--topic", "avro", dir)

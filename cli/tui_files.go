@@ -9,7 +9,7 @@ import (
 	"kafsck/cli/dump"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/tui"
 )
 
@@ -23,7 +23,7 @@ func (b browse) loneFiles(a *console.App) *tui.Files {
 		Command: visible.Command(append([]string{"kafsck", "dump", "--records"}, b.req.Paths...)...),
 		Print: func(ctx context.Context, w io.Writer) error {
 			toScreen := &console.App{Stdout: w, Stderr: w, RawOut: w, RawErr: io.Discard, Opener: a.Opener}
-			return dump.Run(ctx, toScreen, b.req.Paths, &dump.Options{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
+			return dump.Run(ctx, toScreen, b.req.Paths, &dump.Options{Records: true, Values: dump.ValueFormat(dumptext.ValueAuto)})
 		},
 	}
 }

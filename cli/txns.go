@@ -12,13 +12,16 @@ import (
 	"kafsck/cli/request"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 	"kafsck/report"
+	"kafsck/report/clients"
 )
 
 type txnsOptions struct {
@@ -111,7 +114,7 @@ func (o *txnsOptions) finished() bool {
 	return o.all
 }
 
-func (o *txnsOptions) keeps(state string, x *replica.Transaction, id string) bool {
+func (o *txnsOptions) keeps(state string, x *transactions.Transaction, id string) bool {
 	return (len(o.producers) == 0 || slices.Contains(o.producers, x.ProducerID)) &&
 		(len(o.states) == 0 || slices.Contains(o.states, state)) &&
 		(len(o.ids) == 0 || id != "" && o.ids.Match(id))
@@ -129,14 +132,14 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	// error.
 	s.inc = s.inc.With(func(opt *incident.Options) { opt.Compare = true })
 	tracer := s.inc.Tracer(false)
-	var partial []incident.PartialTransaction
+	var partial []txns.PartialTransaction
 	var untraced bool
-	var blocked []incident.BlockedProducer
-	judge := s.inc.TransactionJudge(incident.TransactionOptions{})
-	var tx *incident.Transactions // of the current partition
-	var timedOut []incident.TimedOutTransaction
+	var blocked []txns.BlockedProducer
+	judge := s.inc.TransactionJudge(txns.TransactionOptions{})
+	var tx *txns.Transactions // of the current partition
+	var timedOut []txns.TimedOutTransaction
 	told := 0 // failed reads of __transaction_state
-	fail := func(p *incident.Partition, list ...logdir.PathError) {
+	fail := func(p *model.Partition, list ...logdir.PathError) {
 		for _, e := range list {
 			if !slices.ContainsFunc(p.Errors, func(x logdir.PathError) bool { return x.Error() == e.Error() }) {
 				p.Errors = append(p.Errors, e)
@@ -144,12 +147,12 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 			}
 		}
 	}
-	bits := func(p *incident.Partition) verdict.Status {
+	bits := func(p *model.Partition) verdict.Status {
 		tx = judge.Judge(ctx, p)
 		fail(p, tx.Errors...)
 		var failed []logdir.PathError
 		timedOut, failed = judge.TimedOut(ctx, p)
-		timedOut = lists.Filter(timedOut, func(x incident.TimedOutTransaction) bool {
+		timedOut = lists.Filter(timedOut, func(x txns.TimedOutTransaction) bool {
 			return o.keeps(string(x.State), &x.Transaction, x.TransactionalID)
 		})
 		fail(p, failed...)
@@ -163,11 +166,11 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	}
 	later := func() {
 		trace := tracer.Finish(ctx)
-		partial = slices.DeleteFunc(trace.Partial, func(t incident.PartialTransaction) bool {
-			return !o.keeps("committed", &replica.Transaction{ProducerID: t.ProducerID}, t.TransactionalID)
+		partial = slices.DeleteFunc(trace.Partial, func(t txns.PartialTransaction) bool {
+			return !o.keeps("committed", &transactions.Transaction{ProducerID: t.ProducerID}, t.TransactionalID)
 		})
-		blocked = lists.Filter(judge.Blocked(ctx), func(b incident.BlockedProducer) bool {
-			return o.keeps("hanging", &replica.Transaction{ProducerID: b.ProducerID}, b.TransactionalID)
+		blocked = lists.Filter(judge.Blocked(ctx), func(b txns.BlockedProducer) bool {
+			return o.keeps("hanging", &transactions.Transaction{ProducerID: b.ProducerID}, b.TransactionalID)
 		})
 		a.Fail(verdict.StatusOf(len(blocked) > 0, false))
 		a.ComplainAll(trace.Errors)
@@ -175,7 +178,7 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 		a.Fail(verdict.StatusOf(len(partial) > 0 && partial[0].Proven, len(trace.Errors) > 0))
 	}
 	// each calls f for every selected finished transaction of a copy, until f returns false.
-	each := func(p *incident.Partition, c *incident.Copy, f func(x *replica.Transaction, id string) bool) {
+	each := func(p *model.Partition, c *model.Copy, f func(x *transactions.Transaction, id string) bool) {
 		for x, err := range c.Log.Transactions(ctx) {
 			if err != nil {
 				if ctx.Err() == nil {
@@ -184,7 +187,7 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 				}
 				return
 			}
-			if x.State == replica.TransactionOpen {
+			if x.State == transactions.Open {
 				return // the finished ones come first
 			}
 			id := judge.TransactionalID(ctx, p, x.ProducerID)
@@ -201,11 +204,11 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 				j.CaseFindings(s.c, []finding.Finding{b.Finding})
 			}
 		},
-		lines: func(j *report.JSON, p *incident.Partition) {
+		lines: func(j *report.JSON, p *model.Partition) {
 			if o.finished() {
 				for i := range tx.Copies {
 					c := tx.Copies[i].Copy
-					each(p, c, func(x *replica.Transaction, id string) bool {
+					each(p, c, func(x *transactions.Transaction, id string) bool {
 						j.FinishedTransaction(p, c, x, id)
 						return j.Err() == nil
 					})
@@ -213,17 +216,17 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 			}
 			j.TimedOutTransactions(p, timedOut)
 			j.Transactions(p, tx)
-			j.Missed(p, func(m *incident.Missed) bool { return slices.Contains(tx.Missed, m) })
+			j.Missed(p, func(m *model.Missed) bool { return slices.Contains(tx.Missed, m) })
 		},
-		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Txns{Paths: s.paths, Scope: &s.scope, All: o.all, Filtered: o.filtered()}
+		text: func() (func(*model.Partition), func() error) {
+			t := &clients.Txns{Paths: s.paths, Scope: &s.scope, All: o.all, Filtered: o.filtered()}
 			if !s.paths.Full {
 				t.Width = console.TerminalWidth(a.RawOut)
 			}
-			add := func(p *incident.Partition) {
-				var finished []report.Finished
+			add := func(p *model.Partition) {
+				var finished []clients.Finished
 				if o.finished() {
-					finished = finishedOf(tx, func(c *incident.Copy, f func(x *replica.Transaction, id string) bool) { each(p, c, f) })
+					finished = finishedOf(tx, func(c *model.Copy, f func(x *transactions.Transaction, id string) bool) { each(p, c, f) })
 				}
 				t.AddTimedOut(p, timedOut)
 				t.Add(p, tx, finished)
@@ -242,17 +245,17 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 
 // finishedOf lists the finished transactions of each copy. Live replicas that hold the same
 // are listed once.
-func finishedOf(tx *incident.Transactions, each func(*incident.Copy, func(*replica.Transaction, string) bool)) []report.Finished {
-	var out []report.Finished
+func finishedOf(tx *txns.Transactions, each func(*model.Copy, func(*transactions.Transaction, string) bool)) []clients.Finished {
+	var out []clients.Finished
 	for i := range tx.Copies {
 		c := tx.Copies[i].Copy
-		if !tx.Copies[i].Any() || slices.ContainsFunc(out, func(f report.Finished) bool { return f.Copy.Log.SameBlocks(c.Log) }) {
+		if !tx.Copies[i].Any() || slices.ContainsFunc(out, func(f clients.Finished) bool { return f.Copy.Log.SameBlocks(c.Log) }) {
 			continue
 		}
-		f, ids := report.Finished{Copy: c}, map[int64]string{}
+		f, ids := clients.Finished{Copy: c}, map[int64]string{}
 		f.ID = func(producer int64) string { return ids[producer] }
-		each(c, func(x *replica.Transaction, id string) bool {
-			if len(f.List) == report.MaxFinished {
+		each(c, func(x *transactions.Transaction, id string) bool {
+			if len(f.List) == clients.MaxFinished {
 				f.More++
 				return true
 			}

@@ -17,13 +17,13 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/cli/usage"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/files/archive"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 type usageOptions struct {
@@ -101,7 +101,7 @@ func (f *settingsFlag) Set(s string) error {
 
 // check refuses a setting that the cluster would not take. A release that the user has not named is a guess, so the
 // oldest possible one must then refuse it too.
-func (f settingsFlag) check(cl *incident.Cluster, v broker.Version, named bool) error {
+func (f settingsFlag) check(cl *model.Cluster, v broker.Version, named bool) error {
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		want, oldest := clusterstate.Refusal(v, name, f[name]), cl.OldestRelease()
 		switch {
@@ -115,7 +115,7 @@ func (f settingsFlag) check(cl *incident.Cluster, v broker.Version, named bool) 
 }
 
 func newUsageCommand(a *console.App) *cobra.Command {
-	o := &usageOptions{level: levelFlag(report.LevelFiles)}
+	o := &usageOptions{level: levelFlag(page.LevelFiles)}
 	cmd := &cobra.Command{
 		Use:   "usage PATH...",
 		Short: "Show what fills the disks, what retention will delete, and how to free space",
@@ -160,8 +160,8 @@ segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 
 func runUsage(ctx context.Context, a *console.App, r *request.Request, o *usageOptions) error {
 	opt := usage.Options{CommandConfig: r.CommandConfig, Set: o.set, Named: r.Input.Topics,
-		Records: report.Level(o.level) == report.LevelRecords, Selects: r.Input.Selects,
-		Release: func(cl *incident.Cluster) broker.Version {
+		Records: page.Level(o.level) == page.LevelRecords, Selects: r.Input.Selects,
+		Release: func(cl *model.Cluster) broker.Version {
 			v, _ := cl.ReleaseFor(r.KafkaOrLatest(), r.NamesKafka())
 			return v
 		}}

@@ -17,12 +17,14 @@ import (
 	"kafsck/cli/statement"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/logs/unnamed"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/diagnosis"
 )
 
 // verdictOptions are the flags of kafsck PATH...
@@ -185,15 +187,15 @@ func verdictOutput(s *session, q shard.Question) verbOutput {
 			s.addNodeFaults(later)
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
-		lines: func(j *report.JSON, p *incident.Partition) {
+		lines: func(j *report.JSON, p *model.Partition) {
 			j.Replicas(p)
 			j.Ruling(p)
 			j.Divergences(p)
 			j.Losses(p)
 			j.Findings(p)
 		},
-		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: s.scope.Verdict.OneBroker}
+		text: func() (func(*model.Partition), func() error) {
+			t := &diagnosis.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: s.scope.Verdict.OneBroker}
 			t.Errors(s.errors())
 			t.Findings(s.findings)
 			return t.Add, func() error {

@@ -16,6 +16,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
+	"kafsck/repair/epochfile"
 )
 
 // TestRepairedEpochFiles damages the epoch checkpoint of the base log P1, regenerates, and
@@ -239,7 +240,7 @@ func poisonedFork(t *testing.T, stage, partition string, broker, leader int) fol
 			continue
 		}
 		foreign++
-		if !slices.ContainsFunc(own.Refused, func(r repair.RefusedEntry) bool { return r.Source == repair.Sibling && r.Entry == e }) {
+		if !slices.ContainsFunc(own.Refused, func(r epochfile.RefusedEntry) bool { return r.Source == epochfile.Sibling && r.Entry == e }) {
 			t.Errorf("%s: %v of the other line is not refused: %v", name, e, own.Refused)
 		}
 	}

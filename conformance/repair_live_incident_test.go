@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // liveCase is a damaged incident as one of several on a cluster: its topics got names and ids of
@@ -25,7 +25,7 @@ type liveCase struct {
 	asked     []string // more flags of repair plan
 	disks     []liveDisk
 	mended    *mended
-	plan      *repair.Plan // nil: refused
+	plan      *plan.Plan // nil: refused
 }
 
 // liveDisk is a log directory of a case, and what a broker runs on in its place.
@@ -175,7 +175,7 @@ func repairCases(t *testing.T, kafsck, dir string, list []*liveCase, kafka strin
 		x := list[slices.IndexFunc(list, func(x *liveCase) bool { return x.name == m.name })]
 		x.mended = m // what is confirmed comes after what is proven
 		if b, err := os.ReadFile(filepath.Join(dir, "mended", x.name, "plan.json")); err == nil {
-			if x.plan, err = repair.Decode(b); err != nil {
+			if x.plan, err = plan.Decode(b); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -195,7 +195,7 @@ func repairCases(t *testing.T, kafsck, dir string, list []*liveCase, kafka strin
 }
 
 // kinds are those of the actions that were carried out.
-func (x *liveCase) kinds() (out []repair.Kind) {
+func (x *liveCase) kinds() (out []plan.Kind) {
 	if x.mended.done == nil {
 		return nil
 	}

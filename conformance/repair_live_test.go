@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // liveRun is brokers on the results of repairs.
@@ -110,15 +110,15 @@ func liveKinds(t *testing.T, release liveRelease) {
 	list = append(list, moreCases(t, copies, release.zooKeeper)...)
 	list = append(list, salvagedCase(t, kafsck, dir, copies, release.zooKeeper))
 	r := runLive(t, kafsck, dir, list, release, []int{1, 2})
-	carried := map[repair.Kind]bool{}
+	carried := map[plan.Kind]bool{}
 	for _, x := range r.cases {
 		for _, k := range x.kinds() {
 			carried[k] = true
 		}
 	}
-	kinds := append(slices.Collect(maps.Keys(kindCases)), repair.WriteMetaProperties, repair.LowerRecovery, repair.Reorder)
+	kinds := append(slices.Collect(maps.Keys(kindCases)), plan.WriteMetaProperties, plan.LowerRecovery, plan.Reorder)
 	if !release.zooKeeper { // 2.8 writes partition.metadata when it likes to
-		kinds = append(kinds, repair.WritePartitionMeta)
+		kinds = append(kinds, plan.WritePartitionMeta)
 	}
 	for _, kind := range kinds {
 		if !carried[kind] {
@@ -198,12 +198,12 @@ func salvagedCase(t *testing.T, kafsck, dir, copies string, zooKeeper bool) *liv
 	if err != nil {
 		t.Fatal(err)
 	}
-	x.mended = &mended{out: out, verdict: "salvaged", done: &repair.Done{}}
+	x.mended = &mended{out: out, verdict: "salvaged", done: &plan.Done{}}
 	if err := json.Unmarshal(b, x.mended.done); err != nil {
 		t.Fatal(err)
 	}
 	// Its plan is about its sources.
-	x.plan = &repair.Plan{}
+	x.plan = &plan.Plan{}
 	x.disks = []liveDisk{{node: 1, copied: x.disks[0].copied, runs: filepath.Join(out, "salvaged")}}
 	return x
 }

@@ -3,7 +3,7 @@ package conformance
 import (
 	"slices"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // changeRoles stops broker 1 and writes to all partitions; then broker 1 comes back as the follower.
@@ -105,15 +105,15 @@ func (x *liveCase) lost(partition string, offset int64) bool {
 	if x.mended.done == nil {
 		return false
 	}
-	plan := x.mended.done.Plan
-	for _, a := range plan.Actions {
+	applied := x.mended.done.Plan
+	for _, a := range applied.Actions {
 		if a.Partition != partition || !slices.Contains(x.mended.done.Carried, a.ID) {
 			continue
 		}
-		if slices.ContainsFunc(a.Loses, func(l repair.PlanLoss) bool { return l.From <= offset && offset < l.To }) {
+		if slices.ContainsFunc(a.Loses, func(l plan.PlanLoss) bool { return l.From <= offset && offset < l.To }) {
 			return true
 		}
-		if a.Kind == repair.CutTail && slices.ContainsFunc(plan.Promises, func(p repair.Promise) bool { return p.Partition == partition && p.LogEndOffset <= offset }) {
+		if a.Kind == plan.CutTail && slices.ContainsFunc(applied.Promises, func(p plan.Promise) bool { return p.Partition == partition && p.LogEndOffset <= offset }) {
 			return true
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"sync"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // mendable is a folder of log directories to plan for: a case, or a stage of a recording.
@@ -36,7 +36,7 @@ type mended struct {
 	mendable
 	way     string
 	out     string
-	done    *repair.Done // nil: refused, or nothing to do
+	done    *plan.Done // nil: refused, or nothing to do
 	verdict string
 	wrong   []string
 	// asItLies: damage was left in it, so that what is told of its start holds for its own clean marker only.
@@ -45,24 +45,24 @@ type mended struct {
 
 // kindCases has a case for every kind of action that some case needs: these run without the
 // build tag broker.
-var kindCases = map[repair.Kind]string{
-	repair.RewriteEpochs:    "BR-01a",
-	repair.RebuildIndex:     "BR-34",
-	repair.RebuildTimeIndex: "BR-06",
-	repair.RebuildTxnIndex:  "BR-50b",
-	repair.RebuildSnapshot:  "BR-48a",
-	repair.CutTail:          "BR-87",
-	repair.Truncate:         "BR-16",
-	repair.Quarantine:       "BR-25a",
-	repair.TakeRange:        "BR-25b",
-	repair.SplitSegment:     "BR-57a",
-	repair.FixLine:          "BR-44a",
-	repair.RewriteOffsets:   "BR-41a",
-	repair.FinishCleaning:   "BR-56c",
-	repair.UndoCleaning:     "BR-56a",
-	repair.FinishRename:     "BR-70a",
-	repair.RemoveFile:       "BR-54",
-	repair.MoveAside:        "BR-69a",
+var kindCases = map[plan.Kind]string{
+	plan.RewriteEpochs:    "BR-01a",
+	plan.RebuildIndex:     "BR-34",
+	plan.RebuildTimeIndex: "BR-06",
+	plan.RebuildTxnIndex:  "BR-50b",
+	plan.RebuildSnapshot:  "BR-48a",
+	plan.CutTail:          "BR-87",
+	plan.Truncate:         "BR-16",
+	plan.Quarantine:       "BR-25a",
+	plan.TakeRange:        "BR-25b",
+	plan.SplitSegment:     "BR-57a",
+	plan.FixLine:          "BR-44a",
+	plan.RewriteOffsets:   "BR-41a",
+	plan.FinishCleaning:   "BR-56c",
+	plan.UndoCleaning:     "BR-56a",
+	plan.FinishRename:     "BR-70a",
+	plan.RemoveFile:       "BR-54",
+	plan.MoveAside:        "BR-69a",
 }
 
 // TestRepairedStarts plans and applies for the cases, and with the build tag broker for every
@@ -87,12 +87,12 @@ func TestRepairedStarts(t *testing.T) {
 	all := mendAll(t, kafsck, filepath.Join(dir, "mended"), list)
 	loadMended(t, all)
 
-	carried := map[repair.Kind]bool{}
+	carried := map[plan.Kind]bool{}
 	tally := map[string]int{}
 	failed := 0
 	var table strings.Builder
 	for _, m := range all {
-		kinds := map[repair.Kind]bool{}
+		kinds := map[plan.Kind]bool{}
 		if m.done != nil {
 			for _, a := range m.done.Plan.Actions {
 				if slices.Contains(m.done.Carried, a.ID) {
@@ -240,7 +240,7 @@ func mend(kafsck, dir string, m mendable) []*mended {
 		}
 		return proven.broken("%s: exit code %d: %s", strings.Join(args, " "), code, text)
 	}
-	plan, err := repair.Decode(b)
+	plan, err := plan.Decode(b)
 	if err != nil {
 		return proven.broken("%s: %v", name, err)
 	}
@@ -315,7 +315,7 @@ func loadMended(t *testing.T, all []*mended) {
 	var requests []any
 	type asked struct {
 		m     *mended
-		start *repair.DoneStart
+		start *plan.DoneStart
 		roots []string // in the order of the request
 		clean string
 	}
@@ -369,7 +369,7 @@ func loadMended(t *testing.T, all []*mended) {
 var goesByDesign = regexp.MustCompile(`\.(index|timeindex|txnindex|snapshot|deleted|cleaned|tmp)$`)
 
 // compareMended says where Kafka's load of a result is not what repair apply told.
-func compareMended(m *mended, s *repair.DoneStart, roots []string, a *startAnswer) (wrong []string) {
+func compareMended(m *mended, s *plan.DoneStart, roots []string, a *startAnswer) (wrong []string) {
 	say := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
 	if (a.Outcome == "ok") != s.OK && !(m.kafka != "" && a.AbortedBy == "meta.properties") {
 		say("Kafka: %s %s %v; repair apply: ok %v %s", a.Outcome, a.AbortedBy, a.Exception, s.OK, s.Why)
@@ -423,7 +423,7 @@ func compareMended(m *mended, s *repair.DoneStart, roots []string, a *startAnswe
 		if !slices.Contains(s.Roots, name) || waits[fmt.Sprint(p.Root, p.Dir)] {
 			continue
 		}
-		i := slices.IndexFunc(s.Partitions, func(d repair.DonePartition) bool { return d.Dir == path.Join(name, p.Dir) })
+		i := slices.IndexFunc(s.Partitions, func(d plan.DonePartition) bool { return d.Dir == path.Join(name, p.Dir) })
 		if i < 0 {
 			say("%s/%s is promised and not in the result", name, p.Dir)
 			continue

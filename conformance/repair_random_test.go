@@ -15,6 +15,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
+	"kafsck/repair/epochfile"
 )
 
 // madeBatch is one batch of a random log.
@@ -297,7 +298,7 @@ func TestRepairedRandomLogs(t *testing.T) {
 	}
 	var dirs []string              // as made, then repaired
 	var repaired, spoiled []string // spoiled: of some, without the files that Kafka refuses
-	plans, same := map[string]*repair.EpochPlan{}, map[string]bool{}
+	plans, same := map[string]*epochfile.EpochPlan{}, map[string]bool{}
 	for i := range own {
 		const broker = "broker %d clusterid=AAAAAAAAAAAAAAAAAAAAAg\n"
 		root := logtest.Dir(t, fmt.Sprintf(broker, 1)+own[i].String()+fmt.Sprintf(broker, 2)+other[i].String())

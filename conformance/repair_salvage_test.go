@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // salvageCases run without the build tag broker: several damages, gaps and no gap, compacted and
@@ -89,7 +89,7 @@ func salvageOne(kafsck, dir string, m mendable) *mended {
 	if gaps > 0 {
 		x.verdict = "salvaged, with gaps"
 	}
-	none := slices.ContainsFunc(x.done.Plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 })
+	none := slices.ContainsFunc(x.done.Plan.Salvaged.Partitions, func(p plan.SalvagedPartition) bool { return p.Root < 0 })
 	want := 0
 	if gaps > 0 || none || x.done.Plan.Salvaged.Apart() {
 		want = 1
@@ -99,7 +99,7 @@ func salvageOne(kafsck, dir string, m mendable) *mended {
 		return x
 	}
 	for _, p := range x.done.Plan.Salvaged.Partitions {
-		promised := slices.ContainsFunc(x.done.Plan.Promises, func(q repair.Promise) bool {
+		promised := slices.ContainsFunc(x.done.Plan.Promises, func(q plan.Promise) bool {
 			return q.Root == p.Root && q.Dir == p.Dir && q.LogStartOffset == p.LogStartOffset && q.LogEndOffset == p.LogEndOffset && fmt.Sprint(q.Epochs) == fmt.Sprint(p.Epochs)
 		})
 		if p.Root >= 0 && !promised && p.TopicID != "" {

@@ -17,6 +17,7 @@ import (
 	"kafsck/incident"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/epochfile"
 )
 
 const epochsName = "leader-epoch-checkpoint"
@@ -24,7 +25,7 @@ const epochsName = "leader-epoch-checkpoint"
 // planned is one regenerated file.
 type planned struct {
 	dir  *logdir.Partition
-	plan *repair.EpochPlan
+	plan *epochfile.EpochPlan
 }
 
 // planAll regenerates the checkpoint of every directory below roots, by host path.
@@ -44,7 +45,7 @@ func planAll(t *testing.T, opt repair.EpochOptions, roots ...string) map[string]
 			t.Fatal(p.Errors)
 		}
 		for _, cp := range p.Copies {
-			if !repair.Regenerates(cp) {
+			if !epochfile.Regenerates(cp) {
 				continue
 			}
 			plan, err := repair.PlanEpochs(t.Context(), p, cp, opt)
@@ -134,7 +135,7 @@ type repairCase struct {
 	name   string            // "recording/stage broker way"
 	logDir string            // as recorded
 	text   map[string][]byte // partition directory → new file, those that differ from the recorded one
-	plans  map[string]*repair.EpochPlan
+	plans  map[string]*epochfile.EpochPlan
 }
 
 // regenerate makes the cases of one stage: every broker's epoch files as they are
@@ -204,7 +205,7 @@ func regenerate(t *testing.T, s stage) (cases []repairCase, replicas int) {
 				logDir := filepath.Join(s.recorded, inStage)
 				c := byDir[logDir]
 				if c == nil {
-					c = &repairCase{name: fmt.Sprintf("%s %s %s", s.name, rel, way), logDir: logDir, text: map[string][]byte{}, plans: map[string]*repair.EpochPlan{}}
+					c = &repairCase{name: fmt.Sprintf("%s %s %s", s.name, rel, way), logDir: logDir, text: map[string][]byte{}, plans: map[string]*epochfile.EpochPlan{}}
 					byDir[logDir] = c
 				}
 				name := filepath.Base(h)

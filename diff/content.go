@@ -6,6 +6,7 @@ import (
 	"kafsck/batch"
 	"kafsck/epoch"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Content is what a comparison needs to know of one copy of a partition.
@@ -16,9 +17,9 @@ type Content interface {
 	Differing(o Content) []replica.Span
 	// Blocks yields the blocks that hold an offset in [from, to). An error is a failed
 	// read and ends the iteration.
-	Blocks(from, to int64) iter.Seq2[replica.Block, error]
+	Blocks(from, to int64) iter.Seq2[block.Block, error]
 	// Records yields the records of one block. Their memory is borrowed until the next step.
-	Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error]
+	Records(b *block.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error]
 	// Lineage returns the epochs of the batches, Cache those of the checkpoint as
 	// loaded, without the entries that the batches contradict.
 	Lineage() epoch.Lineage
@@ -34,7 +35,7 @@ type LogContent struct{ Log *replica.Log }
 func (c LogContent) Bounds() (start, end int64) { return c.Log.LogStartOffset, c.Log.LogEndOffset }
 
 // Blocks implements Content.
-func (c LogContent) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
+func (c LogContent) Blocks(from, to int64) iter.Seq2[block.Block, error] {
 	return c.Log.Blocks(from, to)
 }
 
@@ -61,7 +62,7 @@ func (c LogContent) Differing(o Content) []replica.Span {
 }
 
 // Records implements Content.
-func (c LogContent) Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
+func (c LogContent) Records(b *block.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	return c.Log.RecordsOf(b, d)
 }
 
@@ -77,7 +78,7 @@ func logOf(c Content) *replica.Log {
 }
 
 // Outline is like Content.Blocks, for a caller that needs only what [replica.Log.Outline] yields.
-func Outline(c Content, from, to int64) iter.Seq2[replica.Block, error] {
+func Outline(c Content, from, to int64) iter.Seq2[block.Block, error] {
 	if l := logOf(c); l != nil {
 		return l.Outline(from, to)
 	}

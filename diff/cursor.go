@@ -8,6 +8,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // recordCursor steps through the records of the intact blocks in a span, in offset order.
@@ -18,7 +19,7 @@ type recordCursor struct {
 	content Content
 	span    replica.Span
 	blocks  *replica.Cursor
-	block   replica.Block
+	block   block.Block
 	entries []entry // the records of block
 	next    int
 	d       *batch.Decompressor

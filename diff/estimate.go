@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // estimated is a Content that goes on where a bundle has too little detail.
@@ -38,8 +39,8 @@ func Exact(c Content) Content {
 }
 
 // Blocks implements Content.
-func (e *estimated) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
-	return func(yield func(replica.Block, error) bool) {
+func (e *estimated) Blocks(from, to int64) iter.Seq2[block.Block, error] {
+	return func(yield func(block.Block, error) bool) {
 		reported := false
 		for b, err := range e.log.EstimatedBlocks(from, to) {
 			if b.Summary && !reported {
@@ -107,7 +108,7 @@ func tolerates(c Content, err error) bool {
 }
 
 // lackOfHeaders returns the error of the first log whose bundle has no batch headers at the offsets of a block, or nil.
-func lackOfHeaders(b *replica.Block, logs ...Content) error {
+func lackOfHeaders(b *block.Block, logs ...Content) error {
 	for _, c := range logs {
 		if e, ok := c.(*estimated); ok {
 			if lack := e.log.Lacks(b.Base, b.Next(), bundle.Batches); lack != nil {

@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/threshold"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // marginBytes is how much of both logs is compared by record around a place at which their timestamps meet.
@@ -52,7 +53,7 @@ func (s *timedSide) isAfter(o *timedSide) bool {
 }
 
 // isDense reports whether a block is an intact batch with an epoch, and with a record at every offset.
-func isDense(b *replica.Block) bool {
+func isDense(b *block.Block) bool {
 	return b.Whole() && b.Epoch >= 0 && int64(b.Records) == b.Next()-b.Base
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/lists"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // maxChunkBlocks bounds how many blocks of a chunk are kept to compare their records.
@@ -16,7 +16,7 @@ const maxChunkBlocks = 1 << 16
 //
 // With the old formats, brokers did not copy batches byte for byte. One replica may have a plain message where another
 // has it inside a compressed one, or in an older format. Such blocks are therefore compared by record.
-func (c *chunk) keep(side int, b *replica.Block) {
+func (c *chunk) keep(side int, b *block.Block) {
 	if b.Legacy && !c.legacy {
 		c.legacy = true
 		other := c.first[1-side]
@@ -30,12 +30,12 @@ func (c *chunk) keep(side int, b *replica.Block) {
 	}
 	c.blocks[side] = append(c.blocks[side], *b)
 	if len(c.blocks[0])+len(c.blocks[1]) > maxChunkBlocks {
-		c.partial, c.blocks = true, [2][]replica.Block{}
+		c.partial, c.blocks = true, [2][]block.Block{}
 	}
 }
 
 // alone reports whether b is the chunk's only block on one side.
-func (c *chunk) alone(b *replica.Block, side int) bool { return c.ends[side] == b.Next() }
+func (c *chunk) alone(b *block.Block, side int) bool { return c.ends[side] == b.Next() }
 
 // byRecord reports whether a chunk has to be compared by record. That is so if both sides have intact blocks, and at
 // least one is of an old format. Two uncompressed messages need no decoding, because they differ if their bytes do.
@@ -48,7 +48,7 @@ func (c *chunk) byRecord() bool {
 }
 
 // singles reports whether two blocks are messages without compression, of one format and offset.
-func singles(x, y *replica.Block) bool {
+func singles(x, y *block.Block) bool {
 	return x.Legacy && y.Legacy && x.Codec == batch.None && y.Codec == batch.None && x.Magic == y.Magic && x.Base == y.Base
 }
 
@@ -57,7 +57,7 @@ type recordRun struct {
 	from, to int64
 	held     [2]bool // which sides hold them
 	same     bool    // both sides have them, and they are equal
-	first    [2]*replica.Block
+	first    [2]*block.Block
 }
 
 // recordRuns compares a chunk by record. ok is false if some of it cannot be decoded; an error
@@ -109,7 +109,7 @@ func recordRuns(sides [2]Content, c *chunk) (runs []recordRun, ok bool, err erro
 }
 
 // blockRecords yields the records of blocks. An error is a failed read, or errUndecodable.
-func blockRecords(c Content, blocks []replica.Block) iter.Seq2[entry, error] {
+func blockRecords(c Content, blocks []block.Block) iter.Seq2[entry, error] {
 	return func(yield func(entry, error) bool) {
 		d := batch.NewDecompressor(maxBatchBytes)
 		for b := range lists.Pointers(blocks) {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"kafsck/internal/logs/counterpart"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // outcomes looks up what became of the transactions of one log. It reads the markers when they are first needed.
@@ -14,7 +14,7 @@ type outcomes struct {
 	err     error // a failed read
 }
 
-func (o *outcomes) of(b *replica.Block) counterpart.Outcome {
+func (o *outcomes) of(b *block.Block) counterpart.Outcome {
 	if b.Legacy || !b.Attributes.Transactional() {
 		return counterpart.NoTransaction
 	}
@@ -40,7 +40,7 @@ func newTwinJudge(log, holder Content) twinJudge {
 }
 
 // judge takes the batches of two equal records. If it cannot read an outcome, the log's record stands for nothing.
-func (j twinJudge) judge(theirs, mine *replica.Block) counterpart.Answer {
+func (j twinJudge) judge(theirs, mine *block.Block) counterpart.Answer {
 	// Within one epoch it is the same batch, and only its marker can be lost.
 	isSameAppend := theirs.Epoch == mine.Epoch && theirs.Base == mine.Base
 	if isSameAppend || mine.Control() || !theirs.Attributes.Transactional() {

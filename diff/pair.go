@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Options says what the comparison may know beyond the two copies.
@@ -169,7 +170,7 @@ func (p *pairWalk) differBlocks(c *chunk) {
 const onesided Kind = "onesided"
 
 // damagedBytes are the flaws of a block whose bytes are damaged.
-const damagedBytes = replica.BadCRC | replica.Unreadable
+const damagedBytes = block.BadCRC | block.Unreadable
 
 // classify returns the kind of difference in one chunk. bad is the side that is damaged or lacks records, or -1 for
 // neither or both.
@@ -191,7 +192,7 @@ func (p *pairWalk) classify(c *chunk) (kind Kind, bad int) {
 		}
 		return onesided, 1
 	}
-	const outOfLine = replica.SuspectBase | replica.SuspectEpoch
+	const outOfLine = block.SuspectBase | block.SuspectEpoch
 	forked := x.Epoch != y.Epoch && x.Epoch >= 0 && y.Epoch >= 0
 	switch {
 	case (c.flaws[0]|c.flaws[1])&damagedBytes != 0 && !forked:

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/counterpart"
 	"kafsck/replica"
+	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
@@ -21,16 +22,16 @@ const maxBatchBytes = batch.DefaultLimit
 
 // entry is one record reduced to what comparison needs.
 type entry struct {
-	offset         int64
-	content        xxh3.Uint128 // key and value
-	headers        xxh3.Uint128 // zero without any
-	timestamp      int64
-	key            xxh3.Uint128
-	hasKey         bool
-	null           bool // null value: a tombstone when the record has a key
-	control        bool
-	opaque         bool // the batch could not be decoded, so content is the hash of its bytes
-	*replica.Block      // the block it lies in
+	offset       int64
+	content      xxh3.Uint128 // key and value
+	headers      xxh3.Uint128 // zero without any
+	timestamp    int64
+	key          xxh3.Uint128
+	hasKey       bool
+	null         bool // null value: a tombstone when the record has a key
+	control      bool
+	opaque       bool // the batch could not be decoded, so content is the hash of its bytes
+	*block.Block      // the block it lies in
 }
 
 // sameRecord reports whether two entries are the same record: timestamp, key, value and
@@ -97,7 +98,7 @@ var errUndecodable = errors.New("records cannot be decoded")
 
 // appendEntries decodes the records of one block. It returns a failed read unchanged, and errUndecodable if the bytes
 // are not valid records.
-func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompressor) ([]entry, error) {
+func appendEntries(out []entry, c Content, b *block.Block, d *batch.Decompressor) ([]entry, error) {
 	control := b.Control()
 	for r, err := range c.Records(b, d) {
 		if err != nil {
@@ -154,7 +155,7 @@ func Records(c Content, spans []replica.Span) iter.Seq2[batch.Record, error] {
 }
 
 // EachTimestamp calls use for each record of a block. It fails as Content.Records does.
-func EachTimestamp(c Content, b *replica.Block, d *batch.Decompressor, use func(offset, ms int64)) error {
+func EachTimestamp(c Content, b *block.Block, d *batch.Decompressor, use func(offset, ms int64)) error {
 	if l := logOf(Exact(c)); l != nil {
 		return l.EachTimestamp(b, d, use) // beside a bundle, Records would hash each record
 	}
@@ -169,7 +170,7 @@ func EachTimestamp(c Content, b *replica.Block, d *batch.Decompressor, use func(
 
 // CountRecords returns how many records of a block are in [from, to). It uses the count in the header if the range
 // covers the block, and RecordRuns otherwise.
-func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {
+func CountRecords(c Content, b *block.Block, from, to int64) (int64, error) {
 	if b.Records >= 0 && from <= b.Base && to >= b.Next() {
 		return int64(b.Records), nil
 	}
@@ -185,7 +186,7 @@ func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {
 }
 
 // ShareOfRecords estimates how many records of a block are in [from, to), as if they were spread evenly.
-func ShareOfRecords(b *replica.Block, from, to int64) int64 {
+func ShareOfRecords(b *block.Block, from, to int64) int64 {
 	if b.Records < 0 {
 		return to - from
 	}
@@ -198,7 +199,7 @@ func ShareOfRecords(b *replica.Block, from, to int64) int64 {
 // RecordRuns returns the offsets in [from, to) at which a block has records. Only compacted batches and compressed
 // messages of format 0 or 1 are decoded for it; where that fails, every offset counts as a record. An error is a failed
 // read.
-func RecordRuns(c Content, b *replica.Block, from, to int64) (runs []replica.Span, err error) {
+func RecordRuns(c Content, b *block.Block, from, to int64) (runs []replica.Span, err error) {
 	all := []replica.Span{{From: from, To: to}}
 	if b.Legacy && b.Codec == batch.None || !b.Legacy && b.Records < 0 || int64(b.Records) == b.Last-b.Base+1 {
 		return all, nil

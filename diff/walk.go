@@ -5,6 +5,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // chunk is the shortest run of differing blocks after which both logs are at a block boundary again. One side may have
@@ -13,16 +14,16 @@ type chunk struct {
 	from, to    int64
 	ends        [2]int64
 	epochs      [2][]int32
-	first       [2]*replica.Block
-	firstBlocks [2]replica.Block // what first points to
-	flaws       [2]replica.Flaw
+	first       [2]*block.Block
+	firstBlocks [2]block.Block // what first points to
+	flaws       [2]block.Flaw
 	whole       [2]bool // every block of the side is intact
 	again       [2]bool // the side had these offsets before, because its segments overlap
 
 	// Messages of old formats: see keep.
 	legacy  bool
 	partial bool // blocks does not hold all of them
-	blocks  [2][]replica.Block
+	blocks  [2][]block.Block
 }
 
 // side is one log in the walk.
@@ -53,7 +54,7 @@ func (s *side) advance() {
 	s.look()
 }
 
-func (c *chunk) take(side int, b replica.Block) {
+func (c *chunk) take(side int, b block.Block) {
 	c.keep(side, &b)
 	if c.first[side] == nil {
 		c.firstBlocks[side] = b
@@ -65,7 +66,7 @@ func (c *chunk) take(side int, b replica.Block) {
 	c.flaws[side] |= b.Flaws
 	c.whole[side] = c.whole[side] && b.Whole()
 	e := b.Epoch
-	if b.Flaws&replica.SuspectEpoch != 0 {
+	if b.Flaws&block.SuspectEpoch != 0 {
 		e = b.WrittenEpoch // show what is written
 	}
 	if e >= 0 {

@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/threshold"
 	"kafsck/internal/logs/counterpart"
+	"kafsck/internal/logs/visibility"
 )
 
 // digest is what a comparison needs of a record of the new log. It takes 80 bytes.
@@ -75,7 +76,7 @@ func (c *comparison) readDigests(log *Source, yield func(*digest, error) bool) {
 			yield(nil, err)
 			return
 		}
-		isVisible := !r.Control && (r.State == None || r.State == Committed)
+		isVisible := !r.Control && (r.State == visibility.None || r.State == visibility.Committed)
 		isOlder := r.LeaderEpoch >= 0 && r.LeaderEpoch < c.lowest
 		if !isVisible || isOlder && !keeps { // a later pass may have a lower epoch
 			continue

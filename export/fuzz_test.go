@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/batch"
+	"kafsck/internal/logs/visibility"
 )
 
 // ended puts the line behind records that says that they are all there.
@@ -32,7 +33,7 @@ func FuzzJSONL(f *testing.F) {
 		r := Record{Place: Place{Partition: "t-0", Broker: -1, BrokerName: "folder", File: "t-0/x.log", Position: offset}, Magic: 2, Codec: batch.LZ4,
 			Offset: offset, WrittenOffset: offset, LeaderEpoch: epoch, WrittenEpoch: epoch, Timestamp: ms, TimestampType: batch.LogAppendTime, Key: key, Value: value,
 			Headers:    []batch.RecordHeader{{Key: string(headerKey), Value: headerValue}, {Key: string(headerKey), Value: []byte{}}, {Key: name}},
-			ProducerID: ms, ProducerEpoch: int16(epoch), Sequence: epoch, Transactional: on(3), State: Aborted, Control: on(4), Coordinator: -1}
+			ProducerID: ms, ProducerEpoch: int16(epoch), Sequence: epoch, Transactional: on(3), State: visibility.Aborted, Control: on(4), Coordinator: -1}
 		if on(5) {
 			r.Lost = &Lost{"yes", "all", "unknown", Mark{Duplicate, max(offset, 0), "content"}}
 		}

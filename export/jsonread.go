@@ -13,6 +13,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/lists"
+	"kafsck/internal/logs/visibility"
 )
 
 // ErrNotWhole means that the JSON Lines were truncated, because they do not end with a summary line.
@@ -154,7 +155,7 @@ func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
 	*r = Record{Place: Place{Partition: j.Partition, TopicID: or(j.TopicID, ""), Broker: -1, File: j.File, Position: j.Position}, Magic: or(j.Magic, 2), Offset: *j.Offset, WrittenOffset: *j.Offset,
 		LeaderEpoch: or(j.LeaderEpoch, -1), Timestamp: or(j.TimestampMs, -1), Key: bytesOf(j.Key), Value: bytesOf(j.Value),
 		ProducerID: or(j.ProducerID, -1), ProducerEpoch: or(j.ProducerEpoch, -1), Sequence: or(j.Sequence, -1),
-		Transactional: j.Transactional, State: TransactionState(j.State), Control: j.Control, ControlType: j.ControlType, Coordinator: or(j.Coordinator, -1)}
+		Transactional: j.Transactional, State: visibility.TransactionState(j.State), Control: j.Control, ControlType: j.ControlType, Coordinator: or(j.Coordinator, -1)}
 	r.WrittenEpoch = r.LeaderEpoch
 	if len(j.Broker) > 0 {
 		if err := json.Unmarshal(j.Broker, &r.Broker); err != nil {

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"kafsck/internal/logs/visibility"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Transactions looks up what became of the transactions of a log, for batches in any order. It is
@@ -19,7 +19,7 @@ type Transactions struct {
 func (s *Source) Transactions() *Transactions { return &Transactions{source: s} }
 
 // Of returns the state of a producer's transactional batch. The first call reads the log.
-func (t *Transactions) Of(ctx context.Context, producer, baseOffset int64) (TransactionState, error) {
+func (t *Transactions) Of(ctx context.Context, producer, baseOffset int64) (visibility.TransactionState, error) {
 	s := t.states
 	t.states = nil // a failed read leaves s incomplete
 	if s == nil {
@@ -28,7 +28,7 @@ func (t *Transactions) Of(ctx context.Context, producer, baseOffset int64) (Tran
 			return "", err
 		}
 	}
-	state, err := s.Of(ctx, &replica.Block{Base: baseOffset, ProducerID: producer})
+	state, err := s.Of(ctx, &block.Block{Base: baseOffset, ProducerID: producer})
 	if err == nil {
 		t.states = s
 	}

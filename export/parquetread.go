@@ -10,6 +10,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"kafsck/batch"
+	"kafsck/internal/logs/visibility"
 )
 
 // ParquetFile is an export in Parquet that is open for reading.
@@ -105,7 +106,7 @@ func (x *row) record() (*Record, error) {
 	r := &Record{Place: Place{Partition: x.Partition, TopicID: or(x.TopicID, ""), BrokerName: or(x.BrokerName, ""), Broker: or(x.Broker, -1), File: x.File, Position: x.BatchPosition}, Magic: int8(x.Magic),
 		Offset: x.Offset, WrittenOffset: or(x.WrittenOffset, x.Offset), LeaderEpoch: x.LeaderEpoch, WrittenEpoch: or(x.WrittenEpoch, x.LeaderEpoch), Misread: x.WrittenOffset != nil,
 		Timestamp: x.TimestampMs, Key: bytesOf(x.Key), Value: bytesOf(x.Value), ProducerID: x.ProducerID, ProducerEpoch: int16(x.ProducerEpoch), Sequence: x.Sequence,
-		Transactional: x.Transactional, State: TransactionState(x.TransactionState), Control: x.Control, ControlType: or(x.ControlType, ""), Coordinator: or(x.CoordinatorEpoch, -1)}
+		Transactional: x.Transactional, State: visibility.TransactionState(x.TransactionState), Control: x.Control, ControlType: or(x.ControlType, ""), Coordinator: or(x.CoordinatorEpoch, -1)}
 	if r.TimestampType, err = timestampTypeOf(x.TimestampType); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package export
 import (
 	"kafsck/batch"
 	"kafsck/internal/formats/registry"
+	"kafsck/internal/logs/visibility"
 	"kafsck/segment"
 )
 
@@ -33,7 +34,7 @@ type Record struct {
 	ProducerEpoch int16 // -1 if there is none
 	Sequence      int32 // -1 if there is none
 	Transactional bool
-	State         TransactionState
+	State         visibility.TransactionState
 
 	Control     bool
 	ControlType string // COMMIT, ABORT, …; "" if unknown

@@ -13,6 +13,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -25,7 +26,7 @@ const (
 func abcRecord() *Record {
 	return &Record{Place: Place{Partition: "t-0", Broker: 1, File: "t-0/x.log"}, Magic: 2, Offset: 7, WrittenOffset: 7, Timestamp: 1, TimestampType: batch.CreateTime, Key: nil, Value: []byte("abc"),
 		Headers:    []batch.RecordHeader{{Key: "trace", Value: []byte("abc")}, {Key: "empty", Value: []byte{}}, {Key: "null"}},
-		ProducerID: -1, ProducerEpoch: -1, Sequence: -1, State: None, Coordinator: -1}
+		ProducerID: -1, ProducerEpoch: -1, Sequence: -1, State: visibility.None, Coordinator: -1}
 }
 
 // TestRedactedLine: sizes and hashes in place of bytes, null stays null, and nobody takes what is

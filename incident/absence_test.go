@@ -15,6 +15,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
 )
@@ -74,7 +75,7 @@ func refused(t *testing.T, tree fstest.MapFS) map[string]bool {
 }
 
 // checkRefused fails for a loss graded yes that holds a refused record.
-func checkRefused(t *testing.T, where string, p *incident.Partition, refused map[string]bool) {
+func checkRefused(t *testing.T, where string, p *model.Partition, refused map[string]bool) {
 	t.Helper()
 	for _, l := range p.Losses {
 		if l.Committed != commitment.Yes || l.Basis != "copy" {
@@ -98,7 +99,7 @@ func checkRefused(t *testing.T, where string, p *incident.Partition, refused map
 
 // covered reports whether a loss lies in losses of the full case of the same
 // grade. Traces may appear when a holder is taken away, but they claim nothing.
-func covered(l *incident.Loss, full []incident.Loss) bool {
+func covered(l *model.Loss, full []model.Loss) bool {
 	if l.Committed == commitment.Unknown {
 		return true
 	}
@@ -176,7 +177,7 @@ func TestBrokerTakenAway(t *testing.T) {
 							want := e.Stages[stage].Partitions[part].IfElected[p.Ruling.Leader.Name]
 							for _, l := range p.Losses {
 								if l.Committed == commitment.Yes && !strings.Contains(wantedLosses(want.Losses, false), fmt.Sprintf("[%d,%d)", *l.From, *l.To)) {
-									t.Errorf("%s %s: guessed leader %s: invented %s", where, part, p.Ruling.Leader.Name, lossLines([]incident.Loss{l}, true))
+									t.Errorf("%s %s: guessed leader %s: invented %s", where, part, p.Ruling.Leader.Name, lossLines([]model.Loss{l}, true))
 								}
 							}
 						}
@@ -251,12 +252,12 @@ func TestStaleMetadataSaySo(t *testing.T) {
 			t.Error("stale metadata prove a clean election")
 		}
 	}
-	if p.Losses[0].Cause != incident.CauseUnknown {
+	if p.Losses[0].Cause != model.CauseUnknown {
 		t.Errorf("stale metadata give the cause %s", p.Losses[0].Cause)
 	}
 }
 
-func codes(p *incident.Partition) []string {
+func codes(p *model.Partition) []string {
 	var out []string
 	for _, f := range p.Findings {
 		out = append(out, string(f.Code))

@@ -13,13 +13,14 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/serverlog"
 )
 
 // spansAndCauses lists losses as "from-to records cause", with ? for what is not recorded.
-func spansAndCauses(losses []incident.Loss) (out []string) {
+func spansAndCauses(losses []model.Loss) (out []string) {
 	number := func(n *int64) string {
 		if n == nil {
 			return "?"
@@ -69,7 +70,7 @@ func TestProofsCoverTheirOffsets(t *testing.T) {
 			highest = max(highest, *c.Log.HighWatermark)
 		}
 		for i, l := range p.Losses {
-			for piece := range incident.Pieces(p.Losses[i : i+1]) {
+			for piece := range model.Pieces(p.Losses[i : i+1]) {
 				for offset := *piece.From; offset < *piece.To && l.Committed == commitment.Yes; offset++ {
 					checked++
 					if !slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Says == commitment.Yes && e.From <= offset && offset < e.To }) {
@@ -132,7 +133,7 @@ func TestSideInputsShowLossInACompactedPartition(t *testing.T) {
 	match := func(topic string, partition int32) bool { return topic == "state" && partition == 0 }
 	for name, opt := range map[string]incident.Options{"acks": {Match: match, Acks: inputs.acks}, "server logs": {Match: match, ServerLogs: inputs.logs}} {
 		losses := stories(t, opt, below(tree, "healed"))["state-0"].Losses
-		if !slices.ContainsFunc(losses, func(l incident.Loss) bool { return l.Committed == commitment.Yes && l.Records == nil }) {
+		if !slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Committed == commitment.Yes && l.Records == nil }) {
 			t.Errorf("%s: %s", name, lossLines(losses, true))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/fixture"
 )
@@ -95,10 +96,10 @@ func TestLossesAreWhatProducersWereTold(t *testing.T) {
 							continue
 						}
 						if l.Acknowledged == commitment.AckedAll && w.Committed == commitment.No {
-							t.Errorf("%s %s %s: acknowledged to acks=all, called not committed: %s", name, stage, part, lossLines([]incident.Loss{w}, true))
+							t.Errorf("%s %s %s: acknowledged to acks=all, called not committed: %s", name, stage, part, lossLines([]model.Loss{w}, true))
 						}
 						if l.Acknowledged == commitment.AckedNo && w.Committed == commitment.Yes {
-							t.Errorf("%s %s %s: acknowledged to nobody, called committed: %s", name, stage, part, lossLines([]incident.Loss{w}, true))
+							t.Errorf("%s %s %s: acknowledged to nobody, called committed: %s", name, stage, part, lossLines([]model.Loss{w}, true))
 						}
 					}
 				}
@@ -123,7 +124,7 @@ func TestAcksPastTheEndAfterAnUncleanElection(t *testing.T) {
 			p.Changes[0].Unclean = true
 		}
 		p := inc.One(t.Context(), inc.Refs()[0])
-		if lost := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.From != nil && *l.From == 9000 }); lost != wantLost {
+		if lost := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.From != nil && *l.From == 9000 }); lost != wantLost {
 			t.Errorf("%s: offset 9000 lost: %v, want %v", stage, lost, wantLost)
 		}
 	}

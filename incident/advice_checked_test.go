@@ -13,6 +13,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
@@ -33,7 +34,7 @@ func TestStoredSettingsAreValidatedAsTheReleaseDoes(t *testing.T) {
 		tree["broker-1/safe-0/00000000000000000000.log"] = &fstest.MapFile{}
 		writing(busyZooKeeper+"log.c6", logtest.ZooKeeperLog(0xc6, frozenMs, "/config/topics/orders", `{"version":1,"config":{"flush.messages":"`+c.value+`"}}`))(tree)
 		inc := openWith(t, tree, incident.Options{Files: true, Release: c.release})
-		starts, err := inc.Start(t.Context(), incident.StartOptions{})
+		starts, err := inc.Start(t.Context(), predict.StartOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,7 +108,7 @@ func TestMetadataOfAnOnlyVoterAreCommitted(t *testing.T) {
 		damage := slices.ContainsFunc(inc.Findings(), func(f finding.Finding) bool {
 			return f.Code == finding.MetadataLogDiverges && f.Severity == finding.Damage && strings.Contains(f.Summary, "only voter")
 		})
-		starts, err := inc.Start(t.Context(), incident.StartOptions{StartOptions: broker.StartOptions{Only: func(*logdir.Partition) bool { return false }}})
+		starts, err := inc.Start(t.Context(), predict.StartOptions{StartOptions: broker.StartOptions{Only: func(*logdir.Partition) bool { return false }}})
 		if err != nil || damage != want || (verdict.NodeEffects(starts.Brokers[0])&verdict.StartForgets != 0) != want {
 			t.Errorf("want %v: damage %v, error %v, start %+v", want, damage, err, starts.Brokers[0])
 		}

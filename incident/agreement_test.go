@@ -10,6 +10,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
@@ -35,7 +36,7 @@ func startEffects(t *testing.T, tree fstest.MapFS) (effects map[string]verdict.S
 		t.Fatal(err)
 	}
 	defer c.Close()
-	starts, err := incident.Open(c, incident.Options{}).Start(context.Background(), incident.StartOptions{})
+	starts, err := incident.Open(c, incident.Options{}).Start(context.Background(), predict.StartOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -67,7 +68,7 @@ func TestStoppedFollowerOfARecordedElection(t *testing.T) {
 	inc := openTree(t, below(fixture.Tree(t, "recovery-unclean-election"), "incident"), incident.Options{Compare: true, Match: selected})
 	var files []string
 	for p := range inc.Partitions(t.Context()) {
-		if p.Topic != "state" && slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.Kind != diff.Behind }) {
+		if p.Topic != "state" && slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind != diff.Behind }) {
 			t.Errorf("%s: a follower that ends below the leader's log start is not just behind: %+v", p.Name, p.Divergences)
 		}
 		for _, l := range p.Losses {

@@ -10,6 +10,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
@@ -30,7 +31,7 @@ func batchesOf(from, to int64, epoch int32, fill func(*logtest.Batch, *logtest.R
 
 // countedRun judges partitions, each given as one log a broker, with broker 1 leading t-0.
 // It returns t-0 and the bytes read divided by the size of the logs.
-func countedRun(t *testing.T, logs map[string][][]byte, cleaned bool, opt incident.Options) (p *incident.Partition, ratio float64) {
+func countedRun(t *testing.T, logs map[string][][]byte, cleaned bool, opt incident.Options) (p *model.Partition, ratio float64) {
 	t.Helper()
 	tree, size := fstest.MapFS{}, 0
 	for name, copies := range logs {
@@ -64,7 +65,7 @@ func countedRun(t *testing.T, logs map[string][][]byte, cleaned bool, opt incide
 	return p, float64(read.Load()) / float64(size)
 }
 
-func recordsLost(p *incident.Partition) (n int64) {
+func recordsLost(p *model.Partition) (n int64) {
 	for _, l := range p.Losses {
 		n += *l.Records
 	}

@@ -12,6 +12,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -24,7 +26,7 @@ import (
 func TestCatchupReplicaRebuild(t *testing.T) {
 	p := stories(t, incident.Options{}, below(fixture.Tree(t, "replica-rebuild"), "stage-a"))["d1.rebuild-0"]
 	id := int32(3)
-	list, untold := p.Catchups(t.Context(), incident.CatchupOptions{Follower: &id, Version: broker.Latest})
+	list, untold := p.Catchups(t.Context(), model.CatchupOptions{Follower: &id, Version: broker.Latest})
 	if untold != nil || len(list) != 1 {
 		t.Fatalf("%v, %v", list, untold)
 	}
@@ -36,11 +38,11 @@ func TestCatchupReplicaRebuild(t *testing.T) {
 	if f.FetchBytes != 21327 || f.DeletedBytes != 63920 || f.CutBytes != 0 || f.KeptBytes != 0 || !slices.Equal(f.DeletedSegments, []int64{0}) {
 		t.Errorf("bytes: %+v", f)
 	}
-	plan := incident.PlanCatchups(list, nil, incident.Rates{Throttle: 1000, DeleteDelay: 20 * time.Second})
+	plan := predict.PlanCatchups(list, nil, predict.Rates{Throttle: 1000, DeleteDelay: 20 * time.Second})
 	b := plan.Brokers[0]
 	// 21327 bytes at 1000 a second. After 20 s, when the old segment goes, 20,000 are there
 	// beside its 63,920.
-	if math.Abs(b.Seconds-21.327) > 1e-9 || len(b.Dirs) != 1 || b.Dirs[0] != (incident.DirSpace{Path: "broker-3", Now: 63920, Peak: 83920, After: 21327}) {
+	if math.Abs(b.Seconds-21.327) > 1e-9 || len(b.Dirs) != 1 || b.Dirs[0] != (predict.DirSpace{Path: "broker-3", Now: 63920, Peak: 83920, After: 21327}) {
 		t.Errorf("plan: %+v", b)
 	}
 }
@@ -76,12 +78,12 @@ func TestCatchupOfRecordings(t *testing.T) {
 				case "zk-unclean-election":
 					version = broker.Version{Major: 2, Minor: 8}
 				}
-				list, _ := p.Catchups(t.Context(), incident.CatchupOptions{Version: version})
+				list, _ := p.Catchups(t.Context(), model.CatchupOptions{Version: version})
 				for _, f := range list {
 					at := slices.IndexFunc(y.Replicas, func(r expectedReplica) bool {
 						return r.Broker == f.Follower.ID && r.Dir == f.Dir && r.State == "live"
 					})
-					if f.State != incident.FollowerLive || f.Way == broker.InSync && !f.Truncates() || at < 0 || y.Replicas[at].LogEndOffset < f.FetchTo {
+					if f.State != model.FollowerLive || f.Way == broker.InSync && !f.Truncates() || at < 0 || y.Replicas[at].LogEndOffset < f.FetchTo {
 						continue
 					}
 					if sameFiles(below(tree, stages[i-1]), later, f.Dir) {
@@ -161,15 +163,15 @@ func appended(tree fstest.MapFS, dir string, from, to int64) (bytes, first int64
 // are used. b (1000) is done after 50 s; then a gets all 40 of leader 1: 3000 left, 75 s
 // more. c takes 3000 / 40 = 75 s.
 func TestPlanCatchups(t *testing.T) {
-	one, two, three := incident.BrokerRef{ID: 1, Known: true, Name: "1"}, incident.BrokerRef{ID: 2, Known: true, Name: "2"}, incident.BrokerRef{ID: 3, Known: true, Name: "3"}
-	follower := func(name string, leader incident.BrokerRef, fetch, kept, deleted int64) incident.FollowerCatchup {
-		return incident.FollowerCatchup{Partition: name, Topic: name[:1], Leader: leader, Follower: three, State: incident.FollowerLive, LogDir: "d", Bytes: kept + deleted,
+	one, two, three := model.BrokerRef{ID: 1, Known: true, Name: "1"}, model.BrokerRef{ID: 2, Known: true, Name: "2"}, model.BrokerRef{ID: 3, Known: true, Name: "3"}
+	follower := func(name string, leader model.BrokerRef, fetch, kept, deleted int64) model.FollowerCatchup {
+		return model.FollowerCatchup{Partition: name, Topic: name[:1], Leader: leader, Follower: three, State: model.FollowerLive, LogDir: "d", Bytes: kept + deleted,
 			Catchup: broker.Catchup{Way: broker.CatchUp, FetchBytes: fetch, KeptBytes: kept, DeletedBytes: deleted}}
 	}
-	list := func() []incident.FollowerCatchup {
-		return []incident.FollowerCatchup{follower("a-0", one, 4000, 500, 0), follower("b-0", one, 1000, 0, 9000), follower("c-0", two, 3000, 0, 0)}
+	list := func() []model.FollowerCatchup {
+		return []model.FollowerCatchup{follower("a-0", one, 4000, 500, 0), follower("b-0", one, 1000, 0, 9000), follower("c-0", two, 3000, 0, 0)}
 	}
-	p := incident.PlanCatchups(list(), nil, incident.Rates{Throttle: 100, LeaderThrottle: 40, DeleteDelay: 60 * time.Second})
+	p := predict.PlanCatchups(list(), nil, predict.Rates{Throttle: 100, LeaderThrottle: 40, DeleteDelay: 60 * time.Second})
 	var got []float64
 	for _, f := range p.Followers {
 		got = append(got, f.Seconds)
@@ -180,7 +182,7 @@ func TestPlanCatchups(t *testing.T) {
 	b := p.Brokers[0]
 	// Now 500 + 9000. After 60 s: a has 50 × 20 + 10 × 40 = 1400, b 1000, c 2400; with the
 	// old 9500 that makes 14,300. In the end 500 + 8000.
-	if b.Seconds != 125 || b.FetchBytes != 8000 || b.Dirs[0] != (incident.DirSpace{Path: "d", Now: 9500, Peak: 14300, After: 8500}) {
+	if b.Seconds != 125 || b.FetchBytes != 8000 || b.Dirs[0] != (predict.DirSpace{Path: "d", Now: 9500, Peak: 14300, After: 8500}) {
 		t.Errorf("total %+v", b)
 	}
 
@@ -189,7 +191,7 @@ func TestPlanCatchups(t *testing.T) {
 	// 40 - 30 = 10: 300 s. With 120 from leader 1 (twice 60) and 100 at broker 3, which is
 	// above 90: all share the 100, 33 each; as leader 2 gives 40 and leader 1 60 each, the
 	// 100 decide: (4000 + 1000 + 3000) / (100 - 90) = 800 s.
-	p = incident.PlanCatchups(list(), nil, incident.Rates{Throttle: 100, LeaderThrottle: 40, Write: 90, DeleteDelay: time.Minute})
+	p = predict.PlanCatchups(list(), nil, predict.Rates{Throttle: 100, LeaderThrottle: 40, Write: 90, DeleteDelay: time.Minute})
 	b = p.Brokers[0]
 	if b.Never != 2 || !math.IsInf(b.Seconds, 1) || !p.Followers[0].Never() || !p.Followers[1].Never() || math.Abs(p.Followers[2].Seconds-300) > 1e-6 {
 		t.Errorf("with new data: %+v", p.Followers)
@@ -199,7 +201,7 @@ func TestPlanCatchups(t *testing.T) {
 	}
 
 	// The rate of one partition by name; the others share the rest: none.
-	p = incident.PlanCatchups(list(), nil, incident.Rates{Throttle: 100, WriteOf: map[string]float64{"a-0": 20}})
+	p = predict.PlanCatchups(list(), nil, predict.Rates{Throttle: 100, WriteOf: map[string]float64{"a-0": 20}})
 	// (4000 + 1000 + 3000) / (100 - 20) = 100 s.
 	if s := p.Brokers[0].Seconds; math.Abs(s-100) > 1e-9 {
 		t.Errorf("one partition written: %v s, want 100", s)

@@ -11,6 +11,9 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/fixture"
 	"kafsck/serverlog"
@@ -37,17 +40,17 @@ func TestPowerCutBeforeAndAfterTheStart(t *testing.T) {
 			if (verdict.Question{LossOnly: true}).Of(after[name]).Status&verdict.Incomplete == 0 {
 				t.Errorf("%s %s: not undetermined", cut.after, name)
 			}
-			if !slices.ContainsFunc(past.Processes, func(x incident.Process) bool { return pending.Same([]string{x.String()}) }) {
+			if !slices.ContainsFunc(past.Processes, func(x model.Process) bool { return pending.Same([]string{x.String()}) }) {
 				t.Errorf("%s %s: %v and %v are not the same crash", cut.before, name, pending.Processes, past.Processes)
 			}
 			if !slices.Contains(pending.MayLead, past.Leader) {
 				t.Errorf("%s %s: Kafka elected %d, not one of %v", cut.before, name, past.Leader, pending.MayLead)
 			}
 			// Every offset that the elected log lacks and another had is reported as at risk.
-			elected := p.Live()[slices.IndexFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.ID == past.Leader })]
+			elected := p.Live()[slices.IndexFunc(p.Live(), func(c *model.Copy) bool { return c.Broker.ID == past.Leader })]
 			for offset := elected.Log.LogEndOffset; offset < *pending.End; offset++ {
 				truncated++
-				if !slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return p.AwaitsStart(&l) && *l.From <= offset && offset < *l.To }) {
+				if !slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.AwaitsStart(&l) && *l.From <= offset && offset < *l.To }) {
 					t.Errorf("%s %s: offset %d was truncated and is not at risk", cut.before, name, offset)
 					break
 				}
@@ -86,10 +89,10 @@ func TestNoCrashWhileAnInSyncReplicaSurvives(t *testing.T) {
 		{"epoch-history", "stage-c"}, {"replica-rebuild", "stage-c"}, {"static-unclean", "copies"}, {"recovery-disks", "unregistered"},
 		{"crashes", "followers-just-truncated"}, {"crashes", "followers-just-rejoined"}, {"crashes", "stopped-one-by-one-3.9"},
 	} {
-		h := theHistory(t, openCase(t, incident.Options{}, below(fixture.Tree(t, at[0]), at[1])).Histories(incident.HistoryOptions{}))
+		h := theHistory(t, openCase(t, incident.Options{}, below(fixture.Tree(t, at[0]), at[1])).Histories(history.HistoryOptions{}))
 		for _, p := range h.Partitions {
 			// Before the followers rejoined, their brokers had been killed.
-			if slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.Pending || at[1] != "followers-just-rejoined" }) {
+			if slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.Pending || at[1] != "followers-just-rejoined" }) {
 				t.Errorf("%v %s: %+v", at, p.Name, p.Crashes)
 			}
 		}
@@ -130,10 +133,10 @@ func TestEvidenceSettlesACrash(t *testing.T) {
 		opt  incident.Options
 		want map[string]string
 	}{
-		{incident.Options{Acks: acks}, map[string]string{"orders-0": incident.SettledByAcks, "orders-2": incident.SettledByAcks, "__transaction_state-1": ""}},
+		{incident.Options{Acks: acks}, map[string]string{"orders-0": model.SettledByAcks, "orders-2": model.SettledByAcks, "__transaction_state-1": ""}},
 		// Broker 1 had the longest log of orders-2, so nobody truncated it. Its end is lost all the same.
-		{incident.Options{ServerLogs: logs()}, map[string]string{"orders-0": incident.SettledByTruncation, "orders-2": ""}},
-		{incident.Options{ServerLogs: logs("Recovering 10 logs", "Skipping recovery of 10 logs", "since no clean", "since clean")}, map[string]string{"orders-2": incident.SettledByCleanStart}},
+		{incident.Options{ServerLogs: logs()}, map[string]string{"orders-0": model.SettledByTruncation, "orders-2": ""}},
+		{incident.Options{ServerLogs: logs("Recovering 10 logs", "Skipping recovery of 10 logs", "since no clean", "since clean")}, map[string]string{"orders-2": model.SettledByCleanStart}},
 	} {
 		c.opt.Match = func(topic string, _ int32) bool { return topic == "orders" || topic == "__transaction_state" }
 		all := stories(t, c.opt, below(tree, "power-restarted"))
@@ -182,7 +185,7 @@ func TestFailoverWouldLoseAKey(t *testing.T) {
 // stayed up. Broker 1 had stopped cleanly, and brokers 2 and 3 were killed.
 func TestStepsWaitForEveryCrashedMemberOfTheELR(t *testing.T) {
 	tree := below(fixture.Tree(t, "crashes"), "crashed-elr")
-	var plans incident.Plans
+	var plans predict.Plans
 	up := stories(t, incident.Options{}, below(tree, "up"))
 	for name, p := range stories(t, predictWith("4.4"), below(tree, "down")) {
 		plans.Add(p)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -57,7 +58,7 @@ func (inc *Incident) PositionsDeletedMs() (ms int64) {
 	return ms
 }
 
-func (inc *Incident) recentlyDeleted(cl *Cluster) (list []*clusterstate.Topic) {
+func (inc *Incident) recentlyDeleted(cl *model.Cluster) (list []*clusterstate.Topic) {
 	if cl.State == nil {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -41,7 +42,7 @@ func TestOneDigitOfAnEpochFileProvesNoLossAndNoLeader(t *testing.T) {
 			files[name] = file
 		}
 	}
-	judge := func() *incident.Partition {
+	judge := func() *model.Partition {
 		c, err := logdir.DiscoverFS(rofs.FromFS(files), "killed", logdir.Options{})
 		if err != nil {
 			t.Fatal(err)
@@ -53,7 +54,7 @@ func TestOneDigitOfAnEpochFileProvesNoLossAndNoLeader(t *testing.T) {
 	}
 	leader := *judge().Ruling.Leader
 	hasRepair := func(f finding.Finding) bool { return check.Has(f.Code, check.EpochFile) && check.Planned(&f) }
-	isCorrected := func(c *incident.Copy) bool { return c.Log.Corrected != nil }
+	isCorrected := func(c *model.Copy) bool { return c.Log.Corrected != nil }
 	for _, broker := range []string{"broker-1", "broker-2"} {
 		name := broker + "/orders-0/leader-epoch-checkpoint"
 		original := files[name]

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kafsck/diff"
-	"kafsck/incident"
-	"kafsck/replica"
+	"kafsck/incident/model"
+	"kafsck/replica/anomaly"
 )
 
 // epochsLog is a log of ten batches of ten records each, with the epochs given.
@@ -56,19 +56,19 @@ func TestWrongEpochsAreNotObeyed(t *testing.T) {
 			}
 		}
 		for _, c := range three.Copies[1:] {
-			if n := c.Log.Anomalies.Counts[replica.EpochOutOfLine]; n > 0 {
+			if n := c.Log.Anomalies.Counts[anomaly.EpochOutOfLine]; n > 0 {
 				t.Errorf("%s: a sound replica is suspected", tc.name)
 			}
 		}
 	}
 }
 
-func wantEpochs(t *testing.T, name string, c *incident.Copy) {
+func wantEpochs(t *testing.T, name string, c *model.Copy) {
 	t.Helper()
 	if got := fmt.Sprint(c.Log.Lineage.Rebuild()); got != "[{0 0} {2 30} {5 60}]" {
 		t.Errorf("%s: %s", name, got)
 	}
-	if c.Log.Anomalies.Counts[replica.EpochOutOfLine] == 0 {
+	if c.Log.Anomalies.Counts[anomaly.EpochOutOfLine] == 0 {
 		t.Errorf("%s: not named", name)
 	}
 }

@@ -2,11 +2,12 @@ package incident
 
 import (
 	"kafsck/incident/ensemble"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 )
 
 // StateInZooKeeper returns what the ZooKeeper servers among these inputs know of a cluster whose brokers are among
 // other inputs, or nil.
-func (inc *Incident) StateInZooKeeper(cl *Cluster) (*clusterstate.State, error) {
+func (inc *Incident) StateInZooKeeper(cl *model.Cluster) (*clusterstate.State, error) {
 	return ensemble.StateOf(inc.inputs(), cl)
 }

@@ -12,6 +12,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
@@ -37,12 +38,12 @@ func TestRecordedEpochs(t *testing.T) {
 	}
 }
 
-func recordedEpochs(t *testing.T, at string, p *incident.Partition, want *expectedPartition, ranges bool) {
+func recordedEpochs(t *testing.T, at string, p *model.Partition, want *expectedPartition, ranges bool) {
 	e := p.Epochs()
 	for _, err := range e.Errors {
 		t.Errorf("%s: %v", at, err)
 	}
-	byDir := map[string]*incident.CopyEpochs{}
+	byDir := map[string]*model.CopyEpochs{}
 	for i := range e.Copies {
 		byDir[e.Copies[i].Copy.Dir] = &e.Copies[i]
 	}
@@ -81,23 +82,23 @@ func recordedEpochs(t *testing.T, at string, p *incident.Partition, want *expect
 		if d.Kind != "epoch-fork" {
 			continue
 		}
-		if !slices.ContainsFunc(e.Pairs, func(x incident.EpochPair) bool {
+		if !slices.ContainsFunc(e.Pairs, func(x model.EpochPair) bool {
 			return x.Parted && x.Offset == d.From && between(x, d.Sides[0].Broker, d.Sides[1].Broker)
 		}) {
 			t.Errorf("%s: the fork at %d between %v is not found: %v", at, d.From, d.Sides, pairsOf(e))
 		}
 	}
 	forked := slices.ContainsFunc(want.Divergences, func(d expectedDivergence) bool { return d.Kind == "epoch-fork" })
-	if parted := slices.ContainsFunc(e.Pairs, func(x incident.EpochPair) bool { return x.Parted }); parted && !forked && len(want.Divergences) == 0 {
+	if parted := slices.ContainsFunc(e.Pairs, func(x model.EpochPair) bool { return x.Parted }); parted && !forked && len(want.Divergences) == 0 {
 		t.Errorf("%s: replicas parted, and they did not: %v", at, pairsOf(e))
 	}
 }
 
-func between(x incident.EpochPair, a, b int32) bool {
+func between(x model.EpochPair, a, b int32) bool {
 	return x.A.Broker.ID == a && x.B.Broker.ID == b || x.A.Broker.ID == b && x.B.Broker.ID == a
 }
 
-func pairsOf(e *incident.Epochs) []string {
+func pairsOf(e *model.Epochs) []string {
 	var out []string
 	for _, x := range e.Pairs {
 		out = append(out, fmt.Sprintf("%s-%s %d@%d parted %v", x.A.Broker.Name, x.B.Broker.Name, x.Epoch, x.Offset, x.Parted))
@@ -107,7 +108,7 @@ func pairsOf(e *incident.Epochs) []string {
 
 // differencesOf writes the differences of one directory as "kind EPOCH START",
 // "!" before one that is not legitimate.
-func differencesOf(c *incident.CopyEpochs) []string {
+func differencesOf(c *model.CopyEpochs) []string {
 	var out []string
 	for _, d := range c.Differences {
 		s := fmt.Sprintf("%s %d %d", d.Kind, d.Epoch, d.StartOffset)
@@ -150,7 +151,7 @@ func TestLegitimateDifferences(t *testing.T) {
 			t.Fatalf("%s: no %s", tc.recording, tc.part)
 		}
 		e := p.Epochs()
-		i := slices.IndexFunc(e.Copies, func(c incident.CopyEpochs) bool { return c.Copy.Dir == tc.dir })
+		i := slices.IndexFunc(e.Copies, func(c model.CopyEpochs) bool { return c.Copy.Dir == tc.dir })
 		if i < 0 {
 			t.Errorf("%s: no %s", tc.recording, tc.dir)
 			continue
@@ -263,7 +264,7 @@ func TestEqualFilesAreNoCopies(t *testing.T) {
 func TestSuspectEpoch(t *testing.T) {
 	e := stories(t, incident.Options{}, below(fixture.Tree(t, "pairs"), "epoch-flipped-leader"))["lag-down-0"].Epochs()
 	c := &e.Copies[1]
-	want := []incident.SuspectEpoch{{From: 118, To: 127, Written: "3", Taken: "0"}}
+	want := []model.SuspectEpoch{{From: 118, To: 127, Written: "3", Taken: "0"}}
 	if d := cmp.Diff(want, c.Suspects); d != "" || c.SuspectCount != 1 || !c.Agree || len(c.Ranges) != 1 {
 		t.Errorf("%s %+v", d, c)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -223,7 +224,7 @@ func TestTieredProves(t *testing.T) {
 			t.Errorf("%s", lossLines(p.Losses[i:i+1], true))
 		}
 		for _, c := range l.Copies {
-			if c.State == incident.RemoteState {
+			if c.State == model.RemoteState {
 				held = append(held, strconv.FormatInt(*l.From, 10)+"–"+strconv.FormatInt(*l.To-1, 10)+" "+c.File)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/demodata"
 	"kafsck/internal/logs/extent"
 	"kafsck/internal/testing/fixture"
@@ -103,7 +104,7 @@ func withoutTimes(files fstest.MapFS) {
 }
 
 // faultsOf lists the codes of the findings above a note.
-func faultsOf(p *incident.Partition) string {
+func faultsOf(p *model.Partition) string {
 	var list []string
 	for _, f := range p.Findings {
 		if f.Severity > finding.Note {
@@ -114,9 +115,9 @@ func faultsOf(p *incident.Partition) string {
 	return strings.Join(slices.Compact(list), " ")
 }
 
-func copyOnBroker(t *testing.T, p *incident.Partition, id int32) *incident.Copy {
+func copyOnBroker(t *testing.T, p *model.Partition, id int32) *model.Copy {
 	t.Helper()
-	at := slices.IndexFunc(p.Copies, func(c *incident.Copy) bool { return c.Broker.Is(id) })
+	at := slices.IndexFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.Is(id) })
 	if at < 0 {
 		t.Fatalf("broker %d has no copy of %s", id, p.Name)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/rofstest"
@@ -20,7 +21,7 @@ import (
 )
 
 // tell judges a tree and returns the stories and every error that was reported.
-func tell(fsys rofs.FS) (map[string]*incident.Partition, []error) {
+func tell(fsys rofs.FS) (map[string]*model.Partition, []error) {
 	var errs []error
 	c, err := logdir.DiscoverFS(fsys, "case", logdir.Options{})
 	if err != nil {
@@ -34,7 +35,7 @@ func tell(fsys rofs.FS) (map[string]*incident.Partition, []error) {
 	for _, e := range inc.Errors {
 		errs = append(errs, e)
 	}
-	out := map[string]*incident.Partition{}
+	out := map[string]*model.Partition{}
 	for p := range inc.Partitions(context.Background()) {
 		for _, e := range p.Errors {
 			errs = append(errs, e)

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -109,7 +110,7 @@ func below(tree fstest.MapFS, folder string) fstest.MapFS {
 }
 
 // stories judges everything in a tree. Its root is called "case".
-func stories(t *testing.T, opt incident.Options, tree fstest.MapFS) map[string]*incident.Partition {
+func stories(t *testing.T, opt incident.Options, tree fstest.MapFS) map[string]*model.Partition {
 	t.Helper()
 	c, err := logdir.DiscoverFS(rofs.FromFS(tree), "case", logdir.Options{})
 	if err != nil {
@@ -124,7 +125,7 @@ func stories(t *testing.T, opt incident.Options, tree fstest.MapFS) map[string]*
 	for _, e := range inc.Errors {
 		t.Errorf("metadata: %v", e)
 	}
-	out := map[string]*incident.Partition{}
+	out := map[string]*model.Partition{}
 	for p := range inc.Partitions(context.Background()) {
 		for _, e := range p.Errors {
 			t.Errorf("%s: %v", p.Name, e)
@@ -169,7 +170,7 @@ func TestFixtures(t *testing.T) {
 	}
 }
 
-func compare(fixtureName string, p *incident.Partition, want *expectedPartition) []string {
+func compare(fixtureName string, p *model.Partition, want *expectedPartition) []string {
 	var out []string
 	differ := func(what string, got, want any) {
 		g, w := fmt.Sprint(got), fmt.Sprint(want)
@@ -192,7 +193,7 @@ func compare(fixtureName string, p *incident.Partition, want *expectedPartition)
 	}
 	if want.Leader == nil {
 		for broker, w := range want.IfElected {
-			var got []incident.Loss
+			var got []model.Loss
 			for _, c := range p.Candidates {
 				if c.Leader.Name == broker {
 					got = c.Losses
@@ -204,7 +205,7 @@ func compare(fixtureName string, p *incident.Partition, want *expectedPartition)
 	return out
 }
 
-func leaderOf(p *incident.Partition) string {
+func leaderOf(p *model.Partition) string {
 	if p.Ruling.Leader == nil {
 		return "none"
 	}
@@ -218,7 +219,7 @@ func deref[T any](v *T) string {
 	return fmt.Sprint(*v)
 }
 
-func replicaLines(p *incident.Partition, fixtureName string) string {
+func replicaLines(p *model.Partition, fixtureName string) string {
 	var out []string
 	for _, c := range p.Copies {
 		switch c.State {
@@ -263,7 +264,7 @@ func wantedReplicas(want *expectedPartition, fixtureName string) string {
 	return "\n" + strings.Join(out, "\n")
 }
 
-func divergenceLines(p *incident.Partition) string {
+func divergenceLines(p *model.Partition) string {
 	var out []string
 	for _, d := range p.Divergences {
 		sides := []string{sideLine(d.A.Broker.Name, d.Sides[0]), sideLine(d.B.Broker.Name, d.Sides[1])}
@@ -300,7 +301,7 @@ func wantedDivergences(list []expectedDivergence) string {
 	return "\n" + strings.Join(out, "\n")
 }
 
-func lossLines(list []incident.Loss, cause bool) string {
+func lossLines(list []model.Loss, cause bool) string {
 	var out []string
 	for _, l := range list {
 		var held []string
@@ -318,7 +319,7 @@ func lossLines(list []incident.Loss, cause bool) string {
 			c = l.Cause
 		}
 		exact := ""
-		if l.Basis == "trace" && l.Cause != incident.CauseDamage && l.Cause != incident.CauseMissingRange {
+		if l.Basis == "trace" && l.Cause != model.CauseDamage && l.Cause != model.CauseMissingRange {
 			exact = fmt.Sprint(" exact ", l.ToExact)
 		}
 		out = append(out, fmt.Sprintf("%s [%s,%s) records %s epochs %v committed %s by %v held by %v %s%s", l.Basis, deref(l.From), deref(l.To), deref(l.Records), l.Epochs, l.Committed, kinds, held, c, exact))

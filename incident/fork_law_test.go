@@ -12,6 +12,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
@@ -88,12 +89,12 @@ func checkForks(t *testing.T, stage string, disks fstest.MapFS) (losses int) {
 			if pair.Parted && strings.Contains(stage, "healthy") {
 				t.Errorf("%s: a fork at %d, want none in a healthy cluster", at, pair.Offset)
 			}
-			followers := lists.Without([]*incident.Copy{pair.A, pair.B}, func(c *incident.Copy) bool { return c == leader })
+			followers := lists.Without([]*model.Copy{pair.A, pair.B}, func(c *model.Copy) bool { return c == leader })
 			if len(followers) != 1 || !p.Ruling.Judged || followers[0].Extra {
 				continue
 			}
 			follower := followers[0]
-			isSameFork := func(d incident.Divergence) bool {
+			isSameFork := func(d model.Divergence) bool {
 				differs := d.Kind != diff.Behind && !d.CopiedLater
 				return differs && d.B == follower && d.Start() == pair.Offset
 			}
@@ -116,7 +117,7 @@ func checkForks(t *testing.T, stage string, disks fstest.MapFS) (losses int) {
 }
 
 // checkCount holds the count of a fork against a comparison by record, where the leader's log covers all of it.
-func checkCount(t *testing.T, at string, p *incident.Partition, follower *incident.Copy) {
+func checkCount(t *testing.T, at string, p *model.Partition, follower *model.Copy) {
 	for _, d := range p.Divergences {
 		isCovered := d.Fork != nil && d.Start() >= d.A.Log.LogStartOffset && !p.Compacted()
 		if d.B != follower || !isCovered {
@@ -129,7 +130,7 @@ func checkCount(t *testing.T, at string, p *incident.Partition, follower *incide
 }
 
 // countMissing counts the records in [from, to) that a follower has, and the leader lacks at those offsets.
-func countMissing(t *testing.T, p *incident.Partition, follower *incident.Copy, from, to int64) (sum int64) {
+func countMissing(t *testing.T, p *model.Partition, follower *model.Copy, from, to int64) (sum int64) {
 	gone, err := diff.Missing(p.Ruling.LeaderCopy.Content(), follower.Content(), from, p.Compacted())
 	if err != nil {
 		t.Fatal(err)
@@ -145,13 +146,13 @@ func countMissing(t *testing.T, p *incident.Partition, follower *incident.Copy, 
 }
 
 // firstLostAfterFork returns the first offset of the losses that a follower has outside the leader's history, or MaxInt64.
-func firstLostAfterFork(p *incident.Partition, follower *incident.Copy) int64 {
+func firstLostAfterFork(p *model.Partition, follower *model.Copy) int64 {
 	first := int64(math.MaxInt64)
 	leader := p.Ruling.LeaderCopy.Log
 	if !follower.Log.DivergesFrom(leader) || p.PendingCrash() != nil {
 		return first
 	}
-	for l := range incident.Pieces(p.Losses) {
+	for l := range model.Pieces(p.Losses) {
 		if slices.Contains(l.Copies, follower.Ref()) && *l.To > follower.Log.SharedEnd(leader) {
 			first = min(first, *l.From)
 		}

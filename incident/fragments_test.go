@@ -11,6 +11,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/rofstest"
@@ -18,7 +19,7 @@ import (
 )
 
 // checkedCopies judges a tree as kafsck check does and returns the story of one partition.
-func checkedCopies(t *testing.T, fsys rofs.FS, name string) *incident.Partition {
+func checkedCopies(t *testing.T, fsys rofs.FS, name string) *model.Partition {
 	t.Helper()
 	c, err := logdir.DiscoverFS(fsys, "case", logdir.Options{})
 	if err != nil {
@@ -34,7 +35,7 @@ func checkedCopies(t *testing.T, fsys rofs.FS, name string) *incident.Partition 
 	return nil
 }
 
-func codesFrom(p *incident.Partition) string {
+func codesFrom(p *model.Partition) string {
 	var out []string
 	for _, f := range p.Findings {
 		if f.Severity >= finding.Warning {

@@ -10,6 +10,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/internaltopic"
@@ -81,7 +82,7 @@ func built(t *testing.T, logs map[string][]byte) *incident.Incident {
 	return incident.Open(c, incident.Options{})
 }
 
-func show(list []incident.Commit) string {
+func show(list []topics.Commit) string {
 	var out []string
 	for _, c := range list {
 		s := fmt.Sprintf("%s %s-%d %d", c.Group, c.Topic, c.Partition, c.Offset)
@@ -135,14 +136,14 @@ func TestTransactionalAsOf(t *testing.T) {
 	log := new(builtLog).plain(commitOf("g", "t", 0, 1, 0, t0)).inTxn(7, commitOf("g", "t", 0, 5, 0, t0+1)).marker(7, true)
 	inc := built(t, map[string][]byte{"1/__consumer_offsets-0": log.bytes})
 	for _, x := range []struct {
-		asOf               incident.AsOf
+		asOf               topics.AsOf
 		positions, pending string
 	}{
-		{incident.AsOf{Bounded: true, Offset: 1}, "g t-0 1", ""},
-		{incident.AsOf{Bounded: true, Offset: 2}, "g t-0 1", "g t-0 5 pending"},
-		{incident.AsOf{Bounded: true, Offset: 3}, "g t-0 5", ""},
-		{incident.AsOf{TimeMs: t0 + 1}, "g t-0 1", "g t-0 5 pending"},
-		{incident.AsOf{TimeMs: t0 + 2}, "g t-0 5", ""},
+		{topics.AsOf{Bounded: true, Offset: 1}, "g t-0 1", ""},
+		{topics.AsOf{Bounded: true, Offset: 2}, "g t-0 1", "g t-0 5 pending"},
+		{topics.AsOf{Bounded: true, Offset: 3}, "g t-0 5", ""},
+		{topics.AsOf{TimeMs: t0 + 1}, "g t-0 1", "g t-0 5 pending"},
+		{topics.AsOf{TimeMs: t0 + 2}, "g t-0 5", ""},
 	} {
 		g := inc.GroupsAsOf(context.Background(), x.asOf)
 		if p, q := show(g.AllPositions()), show(g.PendingCommits()); p != x.positions || q != x.pending {
@@ -187,7 +188,7 @@ func TestClustersApart(t *testing.T) {
 	inc := built(t, map[string][]byte{"a:1/__consumer_offsets-0": a.bytes, "b:1/__consumer_offsets-0": b.bytes,
 		"a:1/t-0": logtest.Batch{Records: logtest.Values("x", "y")}.Encode(), "b:1/t-0": logtest.Batch{Records: logtest.Values("x")}.Encode()})
 	g := inc.Groups(context.Background())
-	views := g.Views(incident.GroupFilter{OffsetsPartition: -1})
+	views := g.Views(topics.GroupFilter{OffsetsPartition: -1})
 	for p := range inc.Logs(context.Background(), views.Wants()) {
 		views.Meet(p)
 	}
@@ -229,7 +230,7 @@ func TestMeetings(t *testing.T) {
 	} {
 		log := new(builtLog).plain(commitOf("g", "t", 0, x.offset, x.epoch, t0))
 		inc := built(t, map[string][]byte{"1/__consumer_offsets-0": log.bytes, "1/t-0": data(0, 2)})
-		views := inc.Groups(context.Background()).Views(incident.GroupFilter{OffsetsPartition: -1})
+		views := inc.Groups(context.Background()).Views(topics.GroupFilter{OffsetsPartition: -1})
 		for p := range inc.Logs(context.Background(), views.Wants()) {
 			views.Meet(p)
 		}

@@ -5,14 +5,15 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/testing/logtest"
 	"kafsck/internaltopic"
 )
 
 // meetingOf returns the only position of a group, after it has met its log and its coordinator.
-func meetingOf(t *testing.T, inc *incident.Incident, group string) incident.GroupPosition {
+func meetingOf(t *testing.T, inc *incident.Incident, group string) topics.GroupPosition {
 	t.Helper()
-	views := inc.Groups(t.Context()).Views(incident.GroupFilter{Group: func(name string) bool { return name == group }, OffsetsPartition: -1})
+	views := inc.Groups(t.Context()).Views(topics.GroupFilter{Group: func(name string) bool { return name == group }, OffsetsPartition: -1})
 	for range inc.MeetGroups(t.Context(), views) {
 	}
 	if len(views) != 1 || views[0].Live() != 1 {
@@ -36,13 +37,13 @@ func TestGroupsFollowTheirCoordinator(t *testing.T) {
 		noZooKeeper bool
 		offset      int64
 		lost        bool
-		stop        incident.StopCause
+		stop        topics.StopCause
 	}{
 		{name: "in its partition", own: commit(5), offset: 5},
 		{name: "in another partition", other: commit(9), offset: 9, lost: true},
 		{name: "in both", own: commit(5), other: commit(9), offset: 5},
 		{name: "without metadata", other: commit(9), noZooKeeper: true, offset: 9},
-		{name: "beside a record that cannot be decoded", own: commit(5).plain(undecodable), offset: 5, stop: incident.StopCoordinator},
+		{name: "beside a record that cannot be decoded", own: commit(5).plain(undecodable), offset: 5, stop: topics.StopCoordinator},
 	} {
 		tree := frozenBroker(t)
 		for n, log := range map[int32]*builtLog{home: c.own, (home + 1) % 3: c.other} {
@@ -55,7 +56,7 @@ func TestGroupsFollowTheirCoordinator(t *testing.T) {
 		}
 		p := meetingOf(t, openWith(t, tree, incident.Options{Compare: true}), group)
 		reset, resets := p.Reset()
-		if p.Offset != c.offset || (p.Meeting.Kind == incident.CommitLost) != c.lost || resets != c.lost || c.lost && reset != c.offset || p.Meeting.Stop.Cause != c.stop {
+		if p.Offset != c.offset || (p.Meeting.Kind == topics.CommitLost) != c.lost || resets != c.lost || c.lost && reset != c.offset || p.Meeting.Stop.Cause != c.stop {
 			t.Errorf("%s: %+v", c.name, p)
 		}
 	}
@@ -70,7 +71,7 @@ func TestGroupsAtTransactions(t *testing.T) {
 	offsets.inTxn(8, commitOf("pending", "t", 0, 2, -1, ms))
 	offsets.add(logtest.Batch{Records: []logtest.Record{commitOf("pending", "t", 0, 4, -1, ms)}, Transactional: true, Producer: &logtest.Producer{ID: 8, Epoch: 1}})
 	inc := built(t, map[string][]byte{"1/t-0": data.bytes, "1/__consumer_offsets-0": offsets.bytes}).With(func(o *incident.Options) { o.Compare, o.Transactions = true, true })
-	for group, want := range map[string]incident.Meeting{"behind": {}, "waits": {AtOpenTransaction: true}, "pending": {Stop: incident.Stop{Cause: incident.StopPendingCommit}}} {
+	for group, want := range map[string]topics.Meeting{"behind": {}, "waits": {AtOpenTransaction: true}, "pending": {Stop: topics.Stop{Cause: topics.StopPendingCommit}}} {
 		if m := meetingOf(t, inc, group).Meeting; m.AtOpenTransaction != want.AtOpenTransaction || m.Stop.Cause != want.Stop.Cause {
 			t.Errorf("%s: %+v", group, m)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/testing/logtest"
 )
 
@@ -65,13 +66,13 @@ func TestWhatAGroupSkipsOrReadsTwice(t *testing.T) {
 	}
 }
 
-func describePosition(p incident.GroupPosition) string {
+func describePosition(p topics.GroupPosition) string {
 	m := p.Meeting
 	parts := []string{string(m.Kind)}
 	if m.ReadLost() {
 		parts = append(parts, fmt.Sprintf("read lost %d–%d", m.LostFrom, m.LostTo))
 	}
-	if m.Skip != incident.NoSkip {
+	if m.Skip != topics.NoSkip {
 		parts = append(parts, fmt.Sprintf("%s %d–%d", m.Skip, m.SkipFrom, m.SkipTo))
 	}
 	if m.AgainTo > 0 {
@@ -84,10 +85,10 @@ func describePosition(p incident.GroupPosition) string {
 }
 
 // positionOfG judges the logs, and returns the only position of group g.
-func positionOfG(t *testing.T, logs map[string][]byte) incident.GroupPosition {
+func positionOfG(t *testing.T, logs map[string][]byte) topics.GroupPosition {
 	t.Helper()
 	inc := built(t, logs).With(func(o *incident.Options) { o.Compare, o.Transactions = true, true })
-	views := inc.Groups(context.Background()).Views(incident.GroupFilter{OffsetsPartition: -1, Group: func(g string) bool { return g == "g" }})
+	views := inc.Groups(context.Background()).Views(topics.GroupFilter{OffsetsPartition: -1, Group: func(g string) bool { return g == "g" }})
 	for p := range inc.MeetGroups(context.Background(), views) {
 		if len(p.Errors) > 0 {
 			t.Fatal(p.Errors)
@@ -114,7 +115,7 @@ func TestOnlyAGroupAtAHangingTransactionIsStopped(t *testing.T) {
 		log.inTxn(8, at(ms))
 		log.add(logtest.Marker{Offset: log.next, ProducerID: 8, Commit: true, Timestamp: ms}.Batch())
 	}
-	for offset, want := range []incident.StopCause{"", incident.StopTransaction, ""} {
+	for offset, want := range []topics.StopCause{"", topics.StopTransaction, ""} {
 		commits := new(builtLog).plain(commitOf("g", "t", 0, int64(offset), 0, t0)).bytes
 		if got := positionOfG(t, map[string][]byte{"1/__consumer_offsets-0": commits, "1/t-0": log.bytes}).Meeting.Stop; got.Cause != want {
 			t.Errorf("at offset %d: %+v", offset, got)

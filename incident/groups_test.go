@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
@@ -57,7 +58,7 @@ func readTruth(t *testing.T, root string) internalTruth {
 	return truth
 }
 
-func positionsOf(g *incident.Groups) map[string]map[string]committed {
+func positionsOf(g *topics.Groups) map[string]map[string]committed {
 	out := map[string]map[string]committed{}
 	for _, c := range g.AllPositions() {
 		if c.Deleted {
@@ -183,22 +184,22 @@ func TestGroupStates(t *testing.T) {
 func TestGroupsAsOf(t *testing.T) {
 	root := fixture.Unpack(t, "internal-topics")
 	inc := openStage(t, root, "stage2-clean")
-	at := func(a incident.AsOf) map[string]committed {
+	at := func(a topics.AsOf) map[string]committed {
 		return positionsOf(inc.GroupsAsOf(context.Background(), a))["grp-simple"]
 	}
 	// By the dump of __consumer_offsets-0: step 1, 2, 3 at offsets 0, 1, 2.
 	for offset, want := range map[int64]int64{1: 3, 2: 6, 3: 9, 100: 9} {
-		if got := at(incident.AsOf{Bounded: true, Offset: offset})["views-0"].Offset; got != want {
+		if got := at(topics.AsOf{Bounded: true, Offset: offset})["views-0"].Offset; got != want {
 			t.Errorf("as of offset %d: %d, want %d", offset, got, want)
 		}
 	}
-	if got := at(incident.AsOf{Bounded: true}); len(got) != 0 {
+	if got := at(topics.AsOf{Bounded: true}); len(got) != 0 {
 		t.Errorf("as of offset 0: %v", got)
 	}
-	if got := at(incident.AsOf{TimeMs: 1796004688015})["views-0"].Offset; got != 6 {
+	if got := at(topics.AsOf{TimeMs: 1796004688015})["views-0"].Offset; got != 6 {
 		t.Errorf("as of the second commit: %d", got)
 	}
-	if got := at(incident.AsOf{TimeMs: 1796004688014})["views-0"].Offset; got != 3 {
+	if got := at(topics.AsOf{TimeMs: 1796004688014})["views-0"].Offset; got != 3 {
 		t.Errorf("a millisecond before: %d", got)
 	}
 }
@@ -207,7 +208,7 @@ func TestGroupsAsOf(t *testing.T) {
 func TestTransactionLog(t *testing.T) {
 	root := fixture.Unpack(t, "internal-topics")
 	truth := readTruth(t, root)
-	check := func(name string, l *incident.TransactionLog, want map[string]string) {
+	check := func(name string, l *topics.TransactionLog, want map[string]string) {
 		t.Helper()
 		if len(l.Errors) > 0 || len(l.Undecoded) > 0 {
 			t.Errorf("%s: errors %v, undecoded %v", name, l.Errors, l.Undecoded)

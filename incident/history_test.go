@@ -14,6 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
@@ -37,10 +39,10 @@ func openCase(t testing.TB, opt incident.Options, tree fstest.MapFS) *incident.I
 }
 
 // histories tells the histories of a tree, with the logs of all partitions joined.
-func histories(t testing.TB, tree fstest.MapFS) []*incident.History {
+func histories(t testing.TB, tree fstest.MapFS) []*history.History {
 	t.Helper()
 	inc := openCase(t, incident.Options{Compare: true}, tree)
-	hs := inc.Histories(incident.HistoryOptions{})
+	hs := inc.Histories(history.HistoryOptions{})
 	for p := range inc.Partitions(context.Background()) {
 		for _, h := range hs {
 			for _, x := range h.Partitions {
@@ -54,11 +56,11 @@ func histories(t testing.TB, tree fstest.MapFS) []*incident.History {
 }
 
 // crashedBefore reports whether an election ended a crash of all in-sync replicas.
-func crashedBefore(p *incident.PartitionHistory, u *incident.UncleanElection) bool {
-	return slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.Open() && c.LeaderEpoch == p.Changes[u.Index].LeaderEpoch })
+func crashedBefore(p *history.PartitionHistory, u *history.UncleanElection) bool {
+	return slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.Open() && c.LeaderEpoch == p.Changes[u.Index].LeaderEpoch })
 }
 
-func theHistory(t testing.TB, hs []*incident.History) *incident.History {
+func theHistory(t testing.TB, hs []*history.History) *history.History {
 	t.Helper()
 	if len(hs) != 1 || hs[0].Log == nil {
 		t.Fatalf("%d histories", len(hs))
@@ -133,14 +135,14 @@ func TestUncleanElectionsAndTheirLosses(t *testing.T) {
 					if !c.Recovering || !c.Unclean || u.Before == nil {
 						t.Errorf("%s %s %s: Kafka did not mark the election at %d", name, stage, p.Name, c.Offset)
 					}
-					lost := incident.LostNothing
+					lost := history.LostNothing
 					for _, l := range u.Losses {
 						got = append(got, fmt.Sprint(bound(l.From), bound(l.To), l.Epochs, l.Committed))
 						switch {
 						case l.Committed == "yes":
-							lost = incident.LostYes
-						case l.Committed == "unknown" && lost != incident.LostYes:
-							lost = incident.LostMaybe
+							lost = history.LostYes
+						case l.Committed == "unknown" && lost != history.LostYes:
+							lost = history.LostMaybe
 						}
 						if slices.Max(l.Epochs) >= c.LeaderEpoch {
 							t.Errorf("%s %s %s: records of epochs %v lost by the election for epoch %d", name, stage, p.Name, l.Epochs, c.LeaderEpoch)
@@ -148,11 +150,11 @@ func TestUncleanElectionsAndTheirLosses(t *testing.T) {
 					}
 					if want.Leader == nil || *want.Leader < 0 {
 						if !u.SameLeader {
-							lost = incident.LostUnknown // nobody leads: that is not decided
+							lost = history.LostUnknown // nobody leads: that is not decided
 						}
 					}
-					if lost == incident.LostNothing && crashedBefore(p, u) {
-						lost = incident.LostUnknown // the recording killed all in-sync replicas
+					if lost == history.LostNothing && crashedBefore(p, u) {
+						lost = history.LostUnknown // the recording killed all in-sync replicas
 					}
 					if u.Lost != lost || u.Why == "" {
 						t.Errorf("%s %s %s, epoch %d: lost %q (%s), want %q", name, stage, p.Name, c.LeaderEpoch, u.Lost, u.Why, lost)
@@ -251,7 +253,7 @@ func TestHistoryOfMetadataAlone(t *testing.T) {
 				for i := range p.Unclean {
 					// Without any data directory nobody can say, but for the leader put back.
 					u := &p.Unclean[i]
-					if known := u.SameLeader && !crashedBefore(p, u); known != (u.Lost == incident.LostNothing) || !known && u.Lost != incident.LostUnknown {
+					if known := u.SameLeader && !crashedBefore(p, u); known != (u.Lost == history.LostNothing) || !known && u.Lost != history.LostUnknown {
 						t.Errorf("%s %s: %+v", run, p.Name, u)
 					}
 				}
@@ -277,7 +279,7 @@ func TestReassignmentIsNoUncleanElection(t *testing.T) {
 				if c.Unclean || c.Leader != 1 {
 					t.Errorf("%+v", c)
 				}
-				phrases := incident.Happened(&p.Changes[i-1], c, nil)
+				phrases := history.Happened(&p.Changes[i-1], c, nil)
 				for _, want := range []string{"broker 1 elected", "reassignment finished: replicas [1]"} {
 					if !strings.Contains(phrases, want) {
 						t.Errorf("%q does not say %q", phrases, want)
@@ -331,7 +333,7 @@ func TestChurn(t *testing.T) {
 		if i > 0 {
 			prev = &p.Changes[i-1]
 		}
-		phrases = append(phrases, incident.Happened(prev, &p.Changes[i], p.UncleanAt(i)))
+		phrases = append(phrases, history.Happened(prev, &p.Changes[i], p.UncleanAt(i)))
 	}
 	want := []string{
 		"created; broker 1 leads",
@@ -343,7 +345,7 @@ func TestChurn(t *testing.T) {
 	if d := cmp.Diff(want, phrases); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}
-	brokers := map[int32]*incident.BrokerHistory{}
+	brokers := map[int32]*history.BrokerHistory{}
 	for _, b := range h.Brokers {
 		brokers[b.ID] = b
 	}
@@ -358,7 +360,7 @@ func TestChurn(t *testing.T) {
 	// A window that holds the election alone.
 	inc := openCase(t, incident.Options{}, below(fixture.Tree(t, "unclean-election"), "stage-c"))
 	at := p.Changes[3].TimeMs
-	h = theHistory(t, inc.Histories(incident.HistoryOptions{FromMs: at, ToMs: at + 1}))
+	h = theHistory(t, inc.Histories(history.HistoryOptions{FromMs: at, ToMs: at + 1}))
 	if n := h.Partitions[0].Churn; n.Elections != 1 || n.Unclean != 1 || n.Shrinks != 0 || n.LeaderlessMs != 0 || !h.Windowed() || len(h.Events) != 0 {
 		t.Errorf("%+v, events %v", n, h.Events)
 	}
@@ -369,11 +371,11 @@ func TestUnderMinISRUnknown(t *testing.T) {
 	tree := below(fixture.Tree(t, "kraft39-unclean-election"), "stage-b")
 	inc := openCase(t, incident.Options{}, tree)
 	known := map[string]bool{}
-	for _, p := range theHistory(t, inc.Histories(incident.HistoryOptions{})).Partitions {
+	for _, p := range theHistory(t, inc.Histories(history.HistoryOptions{})).Partitions {
 		known[p.Name] = p.Churn.UnderMinISRMs != nil
 	}
 	inc = openCase(t, incident.Options{MinISR: 2, MinISRSource: "--min-isr"}, tree)
-	for _, p := range theHistory(t, inc.Histories(incident.HistoryOptions{})).Partitions {
+	for _, p := range theHistory(t, inc.Histories(history.HistoryOptions{})).Partitions {
 		if p.Churn.UnderMinISRMs == nil {
 			t.Errorf("%s: not known with --min-isr", p.Name)
 		}
@@ -460,7 +462,7 @@ func TestDamagedMetadata(t *testing.T) {
 	if d := cmp.Diff(len(want.Changes), len(h.Partitions[0].Changes)); d != "" {
 		t.Error(d)
 	}
-	if u := h.Partitions[0].Unclean; len(u) != 1 || u[0].Lost != incident.LostYes {
+	if u := h.Partitions[0].Unclean; len(u) != 1 || u[0].Lost != history.LostYes {
 		t.Errorf("%+v", u)
 	}
 	all := below(fixture.Tree(t, "unclean-election"), "stage-b")
@@ -471,7 +473,7 @@ func TestDamagedMetadata(t *testing.T) {
 	if len(h.Log.Gaps) == 0 || h.Reach.From == 0 {
 		t.Errorf("gaps %v, reach %+v", h.Log.Gaps, h.Reach)
 	}
-	if !slices.ContainsFunc(h.Events, func(e incident.MetadataEvent) bool { return e.Kind == incident.MetadataGap }) {
+	if !slices.ContainsFunc(h.Events, func(e history.MetadataEvent) bool { return e.Kind == history.MetadataGap }) {
 		t.Error("the gap is no event")
 	}
 	for i := range h.Partitions {

@@ -12,6 +12,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -19,9 +20,9 @@ import (
 
 // hotResult is what a whole judgement says of a copy.
 type hotResult struct {
-	hot          []incident.HotCopy
-	losses       map[string][]incident.Loss
-	undetermined map[string][]incident.Undetermined
+	hot          []model.HotCopy
+	losses       map[string][]model.Loss
+	undetermined map[string][]model.Undetermined
 	alarms       []string // "PARTITION CODE" of damage and loss
 	warnings     []string
 }
@@ -34,7 +35,7 @@ func judgeHotCopy(t *testing.T, tree fstest.MapFS) hotResult {
 	}
 	defer c.Close()
 	inc := incident.Open(c, incident.Options{Compare: true, Files: true, Transactions: true, Tell: true})
-	r := hotResult{hot: inc.HotCopies, losses: map[string][]incident.Loss{}, undetermined: map[string][]incident.Undetermined{}}
+	r := hotResult{hot: inc.HotCopies, losses: map[string][]model.Loss{}, undetermined: map[string][]model.Undetermined{}}
 	for p := range inc.Partitions(t.Context()) {
 		for _, l := range p.Losses {
 			if l.Counts() {
@@ -158,7 +159,7 @@ func TestForkInAHotCopy(t *testing.T) {
 			t.Errorf("%s: one fork of a compacted partition gives %d ranges", name, len(losses))
 		}
 		for _, l := range losses {
-			if l.Committed != commitment.Yes || l.Cause != incident.CauseUnclean || l.Election.Leader != 1 || len(l.HeldBy) == 0 {
+			if l.Committed != commitment.Yes || l.Cause != model.CauseUnclean || l.Election.Leader != 1 || len(l.HeldBy) == 0 {
 				t.Errorf("%s at %s: committed %s, cause %s, held by %v", name, deref(l.From), l.Committed, l.Cause, l.HeldBy)
 			}
 		}

@@ -17,15 +17,18 @@ import (
 	"kafsck/logdir"
 )
 
+// Options says what to read and judge.
+type Options = model.Options
+
 // Incident is all inputs of one run, with the cluster metadata read.
 type Incident struct {
 	Case     *logdir.Case
-	Clusters []*Cluster
+	Clusters []*model.Cluster
 	Errors   []logdir.PathError // failed reads of metadata
 	// Notes are remarks on the inputs other than the directories.
 	Notes []logdir.Note
 	// HotCopies are the brokers that were copied while they ran.
-	HotCopies []HotCopy
+	HotCopies []model.HotCopy
 
 	opt      Options
 	slots    chan struct{}
@@ -37,7 +40,7 @@ type Incident struct {
 	space    inspect.SpaceSigns
 	unserved inspect.UnservedDirs
 	search   *txns.Search
-	txns     *TransactionJudge
+	txns     *txns.TransactionJudge
 	partial  partialCounts
 	omitted  omittedOnce
 }
@@ -51,9 +54,9 @@ func (inc *Incident) topics() *topics.Source {
 }
 
 // Refs lists the selected partitions in the order of Partitions. Nothing is read.
-func (inc *Incident) Refs() []Ref {
+func (inc *Incident) Refs() []reader.Ref {
 	groups := reader.List(inc.inputs())
-	out := make([]Ref, len(groups))
+	out := make([]reader.Ref, len(groups))
 	for i, g := range groups {
 		out[i] = g.Ref()
 	}
@@ -61,7 +64,7 @@ func (inc *Incident) Refs() []Ref {
 }
 
 // One judges a single partition. It returns nil if no selected partition has that name and id, or if ctx ends.
-func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
+func (inc *Incident) One(ctx context.Context, want reader.Ref) *model.Partition {
 	for _, g := range reader.List(inc.inputs()) {
 		r := g.Ref()
 		if r.Name != want.Name || r.TopicID != want.TopicID || r.Cluster.ID != want.Cluster.ID {
@@ -88,12 +91,12 @@ func (inc *Incident) With(change func(*Options)) *Incident {
 	change(&other.opt)
 	other.slots = reader.NewReadSlots(&other.opt)
 	other.search = &txns.Search{Partitions: other.logEnds}
-	other.txns = other.TransactionJudge(TransactionOptions{})
+	other.txns = other.TransactionJudge(txns.TransactionOptions{})
 	return other
 }
 
 // Brokers returns references to all brokers among the inputs, in the order of the clusters.
-func (inc *Incident) Brokers() (out []BrokerRef) {
+func (inc *Incident) Brokers() (out []model.BrokerRef) {
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
 			out = append(out, cl.BrokerRefs[b])
@@ -122,7 +125,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes
 	inc.ensemble = in.ZooKeeper
 	inc.search = &txns.Search{Partitions: inc.logEnds}
-	inc.txns = inc.TransactionJudge(TransactionOptions{})
+	inc.txns = inc.TransactionJudge(txns.TransactionOptions{})
 	if opt.Compare && opt.Files && !opt.Tell {
 		inc.Notes = slices.Concat(inc.Notes, inc.vanishedNote(), inc.leaderlessNotes())
 	}
@@ -130,7 +133,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 }
 
 // Logs reads the matching partitions and finds their leaders, without comparing replicas.
-func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*Partition] {
+func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*model.Partition] {
 	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt, slots: inc.slots, txns: inc.txns}
 	sub.opt.Compare, sub.opt.Files, sub.opt.Records, sub.opt.Tell = false, false, false, false
 	sub.opt.Match = func(topic string, partition int32) bool {
@@ -140,4 +143,4 @@ func (inc *Incident) Logs(ctx context.Context, match func(topic string, partitio
 }
 
 // ExpectStarts makes Partitions predict which records these starts remove. That requires comparing the copies.
-func (inc *Incident) ExpectStarts(s *Starts) { inc.opt.Starts, inc.opt.Compare = s, true }
+func (inc *Incident) ExpectStarts(s *model.Starts) { inc.opt.Starts, inc.opt.Compare = s, true }

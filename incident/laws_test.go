@@ -18,6 +18,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -142,7 +143,7 @@ func (l *lawCase) readSideInputs(t *testing.T, name string, tree fstest.MapFS, a
 	}
 }
 
-func recordsOf(t *testing.T, c *incident.Copy) map[int64]writtenRecord {
+func recordsOf(t *testing.T, c *model.Copy) map[int64]writtenRecord {
 	out := map[int64]writtenRecord{}
 	for r, err := range diff.Records(c.Content(), []replica.Span{{From: 0, To: math.MaxInt64}}) {
 		if err != nil {
@@ -225,13 +226,13 @@ func (l *lawCase) damage(t *testing.T, random *rand.Rand, disks fstest.MapFS) (f
 
 // lawAnswer is what one run says of one partition.
 type lawAnswer struct {
-	leader incident.BrokerRef
+	leader model.BrokerRef
 	// lacks has, by offset, an entry for each record that the leader lacks, whatever its grade: the node
 	// that holds it or on which it is damaged, or "".
 	lacks   map[int64][]string
 	retried int64
 	// deferred are the undetermined ranges of a damaged leader.
-	deferred []incident.Undetermined
+	deferred []model.Undetermined
 }
 
 // check runs every subset of the disks with each set of side inputs: bit 1 stands for the acknowledgements,
@@ -303,20 +304,20 @@ func (l *lawCase) check(t *testing.T, title string, disks fstest.MapFS, sides []
 }
 
 // withinTheTruth checks that the losses count no offset more often than records are gone from it.
-func (l *lawCase) withinTheTruth(t *testing.T, p *incident.Partition, leader *incident.Copy) (answer lawAnswer, err error) {
+func (l *lawCase) withinTheTruth(t *testing.T, p *model.Partition, leader *model.Copy) (answer lawAnswer, err error) {
 	answer = lawAnswer{leader: leader.Broker, lacks: map[int64][]string{}, retried: p.Retried}
 	if len(leader.Log.Damage(false)) > 0 {
 		answer.deferred = p.Undetermined
 	}
 	kept, counted := recordsOf(t, leader), map[int64]int{}
-	for x := range incident.Pieces(p.Losses) {
+	for x := range model.Pieces(p.Losses) {
 		if x.Records == nil {
 			continue
 		}
 		node := ""
 		if len(x.Copies) > 0 {
 			node = nodeOf(x.Copies[0].File)
-		} else if x.Cause == incident.CauseDamage {
+		} else if x.Cause == model.CauseDamage {
 			node = nodeOf(leader.Dir)
 		}
 		emptied := *x.To - *x.From - *x.Records // offsets of a compacted batch that have no record
@@ -352,7 +353,7 @@ func (l *lawCase) hiddenOffsets(partition string, before, after lawAnswer, added
 	for offset, nodes := range before.lacks {
 		theirs, has := disks[added][offset]
 		same := has && slices.ContainsFunc(nodes, func(node string) bool { return disks[node][offset] == theirs })
-		isDeferred := slices.ContainsFunc(after.deferred, func(u incident.Undetermined) bool {
+		isDeferred := slices.ContainsFunc(after.deferred, func(u model.Undetermined) bool {
 			return u.Unreadable && u.From <= offset && offset < u.To
 		})
 		if len(after.lacks[offset]) < len(nodes) && !same && !isDeferred {
@@ -363,14 +364,14 @@ func (l *lawCase) hiddenOffsets(partition string, before, after lawAnswer, added
 }
 
 // judgeInputs is stories for inputs that may include the server log of a broker that the disks do not know.
-func judgeInputs(t *testing.T, opt incident.Options, tree fstest.MapFS) map[string]*incident.Partition {
+func judgeInputs(t *testing.T, opt incident.Options, tree fstest.MapFS) map[string]*model.Partition {
 	c, err := logdir.DiscoverFS(rofs.FromFS(tree), "case", logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
 	opt.Compare = true
-	out := map[string]*incident.Partition{}
+	out := map[string]*model.Partition{}
 	for p := range incident.Open(c, opt).Partitions(t.Context()) {
 		for _, e := range p.Errors {
 			t.Errorf("%s: %v", p.Name, e)

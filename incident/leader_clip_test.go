@@ -9,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
 )
@@ -55,7 +56,7 @@ func TestLeadersCutByOwnStart(t *testing.T) {
 func TestCatchupAfterOwnStart(t *testing.T) {
 	p := stories(t, incident.Options{Leaders: map[string]int32{"orders-0": 2}}, shortened(t))["orders-0"]
 	id := int32(1)
-	list, untold := p.Catchups(t.Context(), incident.CatchupOptions{Follower: &id, Version: broker.Latest})
+	list, untold := p.Catchups(t.Context(), model.CatchupOptions{Follower: &id, Version: broker.Latest})
 	if untold != nil || len(list) != 1 {
 		t.Fatalf("%v, %v", list, untold)
 	}

@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/predict"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -17,7 +17,7 @@ import (
 // not be elected for another, whose unclean.leader.election.enable is true. stage-c shows that
 // the controller did elect it there.
 func TestPlanOfDivergence(t *testing.T) {
-	var plans incident.Plans
+	var plans predict.Plans
 	for _, p := range stories(t, predictWith("4"), below(fixture.Tree(t, "divergence"), "stage-b")) {
 		plans.Add(p)
 	}

@@ -13,6 +13,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -21,10 +22,10 @@ func predictWith(version string) incident.Options {
 	if err != nil {
 		panic(err)
 	}
-	return incident.Options{Leadership: &incident.LeaderOptions{Version: v}}
+	return incident.Options{Leadership: &model.LeaderOptions{Version: v}}
 }
 
-func candidateOf(t *testing.T, p *incident.Partition, name string) *incident.Candidacy {
+func candidateOf(t *testing.T, p *model.Partition, name string) *model.Candidacy {
 	t.Helper()
 	if p == nil || p.Leadership == nil {
 		t.Fatalf("no prediction: %+v", p)
@@ -38,7 +39,7 @@ func candidateOf(t *testing.T, p *incident.Partition, name string) *incident.Can
 	return nil
 }
 
-func followerOf(t *testing.T, c *incident.Candidacy, name string) *incident.FollowerFate {
+func followerOf(t *testing.T, c *model.Candidacy, name string) *model.FollowerFate {
 	t.Helper()
 	for i := range c.Followers {
 		if f := &c.Followers[i]; f.Copy.Broker.Name == name {
@@ -85,7 +86,7 @@ func TestLeadersOfFixtures(t *testing.T) {
 	}
 }
 
-func sane(t *testing.T, where string, p *incident.Partition, c *incident.Candidacy) {
+func sane(t *testing.T, where string, p *model.Partition, c *model.Candidacy) {
 	t.Helper()
 	if c.CannotLead != "" || c.Copy.Log.LogEndOffset != c.State.LogEnd {
 		t.Errorf("%s: broker %s: %q, end %d of %d", where, c.Copy.Broker.Name, c.CannotLead, c.State.LogEnd, c.Copy.Log.LogEndOffset)
@@ -230,12 +231,12 @@ func TestLeadersOfPairs(t *testing.T) {
 }
 
 // asItIs is a replica whose broker was not started.
-func asItIs(c *incident.Copy) broker.State {
+func asItIs(c *model.Copy) broker.State {
 	return broker.State{LogStart: c.Log.LogStartOffset, LogEnd: c.Log.LogEndOffset, Epochs: c.Log.Loaded.TruncateFromEnd(c.Log.LogEndOffset)}
 }
 
 // rebuild is what a repair from headers alone writes.
-func rebuild(_ context.Context, _ *incident.Partition, c *incident.Copy) (epoch.Cache, error) {
+func rebuild(_ context.Context, _ *model.Partition, c *model.Copy) (epoch.Cache, error) {
 	return c.Log.Lineage.Rebuild(), nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"kafsck/incident/model"
+	"kafsck/incident/topics"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/copywindow"
@@ -24,7 +25,7 @@ const (
 
 // leaderless returns the partitions that had no leader while another broker among the inputs ran, each with the brokers that it
 // waits for. A cluster that was stopped as a whole has none.
-func leaderless(cl *Cluster, selects func(topic string, partition int32) bool) map[string][]int32 {
+func leaderless(cl *model.Cluster, selects func(topic string, partition int32) bool) map[string][]int32 {
 	if cl.State == nil {
 		return nil
 	}
@@ -60,7 +61,7 @@ func leaderless(cl *Cluster, selects func(topic string, partition int32) bool) m
 
 // runsWithoutDisk reports whether a broker has registered again without the directory that had its replica under the last
 // leader. No election waits for that broker.
-func runsWithoutDisk(cl *Cluster, changes []kraft.Change, id int32) bool {
+func runsWithoutDisk(cl *model.Cluster, changes []kraft.Change, id int32) bool {
 	broker := cl.State.Brokers[id]
 	for _, c := range slices.Backward(changes) {
 		i := slices.Index(c.Replicas, id)
@@ -78,7 +79,7 @@ func runsWithoutDisk(cl *Cluster, changes []kraft.Change, id int32) bool {
 }
 
 // withoutDisk names the brokers that have come back without the disk of some of the partitions.
-func withoutDisk(cl *Cluster, partitions map[string][]int32) string {
+func withoutDisk(cl *model.Cluster, partitions map[string][]int32) string {
 	var brokers []int32
 	for id, p := range cl.State.Partitions {
 		t := cl.State.Topics[id.Topic]
@@ -94,13 +95,13 @@ func withoutDisk(cl *Cluster, partitions map[string][]int32) string {
 }
 
 // whileRunning says that the partitions were not merely stopped with the entire cluster.
-func whileRunning(cl *Cluster) string {
+func whileRunning(cl *model.Cluster) string {
 	return words.If(len(cl.State.Brokers) == 1, "although the broker ran", "while other brokers ran")
 }
 
 // lastLedMs returns when a partition without a leader lost it. With ZooKeeper, only the next controller records that, so the
 // end of the leader's session counts too.
-func lastLedMs(cl *Cluster, changes []kraft.Change) (ms int64) {
+func lastLedMs(cl *model.Cluster, changes []kraft.Change) (ms int64) {
 	for _, c := range slices.Backward(changes) {
 		if b := cl.State.Brokers[c.Leader]; b != nil {
 			return min(ms, lists.Last(b.Events).TimeMs)
@@ -133,7 +134,7 @@ func (inc *Incident) leaderlessNotes() (notes []logdir.Note) {
 }
 
 // CoordinatorNotes names the groups whose partition of __consumer_offsets has no leader, or says that the topic does not exist.
-func CoordinatorNotes(inc *Incident, views GroupViews) (notes []logdir.Note) {
+func CoordinatorNotes(inc *Incident, views topics.GroupViews) (notes []logdir.Note) {
 	for _, cl := range inc.Clusters {
 		if cl.State != nil && len(cl.State.TopicByName(offsetsTopic))+len(views) == 0 {
 			notes = append(notes, inc.noLeaderNote("by these metadata, %s was never created. If consumers get nothing, check that offsets.topic.replication.factor is at most the number of brokers", offsetsTopic))
@@ -155,7 +156,7 @@ func CoordinatorNotes(inc *Incident, views GroupViews) (notes []logdir.Note) {
 }
 
 // UnservedGroupNotes names the partitions without a leader in which groups have a position, and those groups.
-func UnservedGroupNotes(inc *Incident, views GroupViews) (notes []logdir.Note) {
+func UnservedGroupNotes(inc *Incident, views topics.GroupViews) (notes []logdir.Note) {
 	for _, cl := range inc.Clusters {
 		awaited := leaderless(cl, func(string, int32) bool { return true })
 		var groups, partitions []string

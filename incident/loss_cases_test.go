@@ -8,6 +8,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 )
@@ -53,7 +54,7 @@ func TestTwoDirectoriesOfOneBroker(t *testing.T) {
 			t.Errorf("told twice: %s", f.Summary)
 		}
 	}
-	if !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Extra && strings.HasSuffix(c.Dir, "disk1/orders-0") }) {
+	if !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Extra && strings.HasSuffix(c.Dir, "disk1/orders-0") }) {
 		t.Error("the other one is no second directory")
 	}
 }
@@ -66,7 +67,7 @@ func TestTornSealedSegment(t *testing.T) {
 		t.Fatalf("losses of kv-0: %+v", p)
 	}
 	l := p.Losses[0]
-	if *l.From != 295 || *l.To != 300 || l.Records != nil || l.Committed != "yes" || l.Cause != incident.CauseDamage || l.Basis != "trace" {
+	if *l.From != 295 || *l.To != 300 || l.Records != nil || l.Committed != "yes" || l.Cause != model.CauseDamage || l.Basis != "trace" {
 		t.Errorf("got %d-%d, records %v, committed %s, %s, %s", *l.From, *l.To, l.Records, l.Committed, l.Cause, l.Basis)
 	}
 }

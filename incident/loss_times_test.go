@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 )
@@ -13,8 +14,8 @@ import (
 func TestRecordedLossesBeginAtTheirOldestRecord(t *testing.T) {
 	checked := 0
 	for name, p := range stories(t, incident.Options{}, below(fixture.Tree(t, "busy"), "incident")) {
-		for l := range incident.Pieces(p.Losses) {
-			holder := slices.IndexFunc(p.Copies, func(c *incident.Copy) bool { return slices.Contains(l.Copies, c.Ref()) })
+		for l := range model.Pieces(p.Losses) {
+			holder := slices.IndexFunc(p.Copies, func(c *model.Copy) bool { return slices.Contains(l.Copies, c.Ref()) })
 			if holder < 0 {
 				continue
 			}

@@ -22,16 +22,16 @@ type DeletionSigns struct {
 }
 
 // DeletionSignsOf returns those of a partition. It reads no file.
-func DeletionSignsOf(p *Partition) *DeletionSigns {
+func DeletionSignsOf(p *model.Partition) *DeletionSigns {
 	s := &DeletionSigns{deletions: p.PossibleDeletions(), expiredMs: missed.ExpiredBeforeMs(p), cleanedEpoch: -1}
-	var outdated []CopyRef
+	var outdated []model.CopyRef
 	for c := range p.ReadableCopies {
 		if missed.MayHaveFetchedGap(p, c) {
 			outdated = append(outdated, c.Ref())
 		}
 	}
-	for l := range Pieces(p.Losses) {
-		isUnsure := l.Cause == CauseRecordLoss || lists.ContainsAny(l.Copies, outdated)
+	for l := range model.Pieces(p.Losses) {
+		isUnsure := l.Cause == model.CauseRecordLoss || lists.ContainsAny(l.Copies, outdated)
 		if isUnsure && l.From != nil && l.To != nil {
 			s.unsure = append(s.unsure, replica.Span{From: *l.From, To: *l.To})
 		}

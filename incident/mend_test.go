@@ -9,6 +9,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -116,7 +117,7 @@ func TestMendedByTwoTogether(t *testing.T) {
 		}
 	}
 	losses := stories(t, incident.Options{Leaders: map[string]int32{"orders-0": 1}}, tree)["orders-0"].Losses
-	if !incident.Mended(losses) || len(losses[0].MendedBy) != 2 {
+	if !model.Mended(losses) || len(losses[0].MendedBy) != 2 {
 		t.Errorf("%+v", losses)
 	}
 }

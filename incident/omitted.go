@@ -11,15 +11,6 @@ import (
 	"kafsck/logdir"
 )
 
-// Stall describes a leader that holds records back from consumers, because its ISR is too small.
-type Stall = model.Stall
-
-// CauseLostDisks is the cause of a loss if every replica lost its disk.
-const CauseLostDisks = model.CauseLostDisks
-
-// NoDirectoryError is the error of MissingPartitions. It names all partitions that it is about.
-type NoDirectoryError = model.NoDirectoryError
-
 // Omitted describes what exists, but is no part of a run.
 type Omitted struct {
 	// Filtered is set if Options.Match leaves a partition out.
@@ -83,7 +74,7 @@ func (inc *Incident) findOmitted() (o Omitted) {
 }
 
 // isCheckpointedEmpty reports whether every replica has the high watermark 0.
-func isCheckpointedEmpty(cl *Cluster, replicas []int32, topic string, number int32) bool {
+func isCheckpointedEmpty(cl *model.Cluster, replicas []int32, topic string, number int32) bool {
 	isEmptyIn := func(d *logdir.LogDir) bool {
 		if d.HighWatermarks == nil || d.HighWatermarks.OffsetFile == nil {
 			return false

@@ -4,25 +4,12 @@ import (
 	"context"
 	"iter"
 
+	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/incident/txns"
-	"kafsck/replica"
 )
-
-// These types judge how a transaction ended whose marker a log lacks.
-type (
-	TransactionEvidence = txns.Evidence
-	TransactionOutcome  = txns.Outcome
-	LocatedTransaction  = txns.Located
-)
-
-// LocateTransaction describes a transaction of the copy c for a TransactionEvidence.
-func LocateTransaction(p *Partition, c *Copy, t replica.Transaction) LocatedTransaction {
-	return txns.Locate(p, c, t)
-}
 
 // logEnds reads every partition quickly, whatever Options.Match says, and judges nothing but its leader and crashes.
-func (inc *Incident) logEnds(ctx context.Context) iter.Seq[*Partition] {
+func (inc *Incident) logEnds(ctx context.Context) iter.Seq[*model.Partition] {
 	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, HotCopies: inc.HotCopies, slots: inc.slots, lines: inc.lines, ensemble: inc.ensemble, opt: inc.opt}
 	sub.opt.Match = nil
 	sub.opt.Progress = nil
@@ -30,7 +17,7 @@ func (inc *Incident) logEnds(ctx context.Context) iter.Seq[*Partition] {
 	sub.opt.Records = false
 	sub.opt.Quick = true
 	sub.opt.QuickSkipsCompacted = true
-	return func(yield func(*Partition) bool) {
+	return func(yield func(*model.Partition) bool) {
 		for _, g := range reader.List(sub.inputs()) {
 			p, _ := sub.prepare(ctx, g, nil)
 			p.Work.Expect(0)

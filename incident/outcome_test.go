@@ -4,9 +4,11 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/testing/fixture"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Each transaction that Kafka has ended is judged as if its marker were lost. It must get that marker's outcome or none,
@@ -29,13 +31,13 @@ func TestOutcomeIsThatOfTheLostMarker(t *testing.T) {
 			{"a producer's clock that is ahead", true, true, 300, 95},
 			{"a producer's clock that is behind", true, true, -300, 95},
 		} {
-			var evidence incident.TransactionEvidence
+			var evidence txns.Evidence
 			if c.logged {
 				for _, l := range inc.TransactionLog(t.Context()).Transactions {
 					evidence.AddLogged(&l)
 				}
 			}
-			var shifted []incident.LocatedTransaction
+			var shifted []txns.Located
 			for _, x := range ended {
 				x.FirstMs += c.producerClockMs
 				x.LastMs += c.producerClockMs
@@ -47,7 +49,7 @@ func TestOutcomeIsThatOfTheLostMarker(t *testing.T) {
 			}
 			var commits, found int
 			for _, x := range shifted {
-				committed := x.State == replica.TransactionCommitted
+				committed := x.State == transactions.Committed
 				outcome := evidence.Outcome(withoutMarker(x))
 				if outcome != nil && outcome.Committed != committed {
 					t.Errorf("%s, %s: the transaction at offset %d was %s, but the outcome is %+v", recording, c.name, x.First, x.State, outcome)
@@ -72,8 +74,8 @@ func TestOutcomeIsThatOfTheLostMarker(t *testing.T) {
 func TestATransactionThatTheCoordinatorLostHasNoOutcome(t *testing.T) {
 	t.Parallel()
 	inc := openWith(t, below(fixture.Tree(t, "zookeeper-busy"), "healthy-frozen"), incident.Options{Transactions: true})
-	aborted := lists.Filter(endedTransactions(t, inc), func(x incident.LocatedTransaction) bool {
-		return x.State == replica.TransactionAborted && x.BeforeMs >= 0
+	aborted := lists.Filter(endedTransactions(t, inc), func(x txns.Located) bool {
+		return x.State == transactions.Aborted && x.BeforeMs >= 0
 	})
 	if len(aborted) == 0 {
 		t.Fatal("the recording has no aborted transaction")
@@ -88,7 +90,7 @@ func TestATransactionThatTheCoordinatorLostHasNoOutcome(t *testing.T) {
 		"the same leader after a restart":                      {0, true, 5000},
 	} {
 		for _, x := range aborted {
-			var evidence incident.TransactionEvidence
+			var evidence txns.Evidence
 			resumedMs := x.MarkerMs + c.downMs
 			for _, l := range inc.TransactionLog(t.Context()).Transactions {
 				switch {
@@ -111,23 +113,23 @@ func TestATransactionThatTheCoordinatorLostHasNoOutcome(t *testing.T) {
 	}
 }
 
-func endedTransactions(t *testing.T, inc *incident.Incident) (list []incident.LocatedTransaction) {
+func endedTransactions(t *testing.T, inc *incident.Incident) (list []txns.Located) {
 	for p := range inc.Partitions(t.Context()) {
-		c := incident.Fullest(p.ReadableLive())
+		c := model.Fullest(p.ReadableLive())
 		for x, err := range c.Log.Transactions(t.Context()) {
 			if err != nil {
 				t.Fatal(err)
 			}
 			if x.Marker >= 0 && x.First >= 0 {
-				list = append(list, incident.LocateTransaction(p, c, x))
+				list = append(list, txns.Locate(p, c, x))
 			}
 		}
 	}
 	return list
 }
 
-func withoutMarker(x incident.LocatedTransaction) incident.LocatedTransaction {
-	x.State = replica.TransactionOpen
+func withoutMarker(x txns.Located) txns.Located {
+	x.State = transactions.Open
 	x.Marker = -1
 	x.MarkerEpoch = -1
 	x.MarkerMs = -1

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -32,7 +33,7 @@ func TestOverlappingSegments(t *testing.T) {
 				t.Errorf("twice on %s, %d leads: %s", broker, leader+1, lossLines(p.Losses, true))
 			}
 			for _, d := range p.Divergences {
-				if d.Kind != diff.Damaged || d.From != 80 || d.To != 100 || d.Bad < 0 || []*incident.Copy{d.A, d.B}[d.Bad].Dir != "case/"+broker+"/orders-0" && []*incident.Copy{d.A, d.B}[d.Bad].Dir != broker+"/orders-0" {
+				if d.Kind != diff.Damaged || d.From != 80 || d.To != 100 || d.Bad < 0 || []*model.Copy{d.A, d.B}[d.Bad].Dir != "case/"+broker+"/orders-0" && []*model.Copy{d.A, d.B}[d.Bad].Dir != broker+"/orders-0" {
 					t.Errorf("twice on %s, %d leads: %s", broker, leader+1, divergenceLines(p))
 				}
 			}

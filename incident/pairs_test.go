@@ -10,6 +10,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -117,7 +118,7 @@ func TestPairs(t *testing.T) {
 	}
 }
 
-func comparePair(p *incident.Partition, c *pair) []string {
+func comparePair(p *model.Partition, c *pair) []string {
 	var out []string
 	bad := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	absent := c.Exit["loss"] == 2
@@ -136,11 +137,11 @@ func comparePair(p *incident.Partition, c *pair) []string {
 	if c.Divergences != nil {
 		got := slices.Clone(p.Divergences)
 		for _, w := range *c.Divergences {
-			at := slices.IndexFunc(got, func(d incident.Divergence) bool {
+			at := slices.IndexFunc(got, func(d model.Divergence) bool {
 				if !slices.Contains(w.Kind, string(d.Kind)) || d.From != w.From || d.To != w.To {
 					return false
 				}
-				if w.Side != nil && string(d.Kind) == w.Kind[0] && (d.Bad < 0 || []*incident.Copy{d.A, d.B}[d.Bad].Broker.ID != *w.Side) {
+				if w.Side != nil && string(d.Kind) == w.Kind[0] && (d.Bad < 0 || []*model.Copy{d.A, d.B}[d.Bad].Broker.ID != *w.Side) {
 					return false
 				}
 				for _, s := range w.Sides {
@@ -169,7 +170,7 @@ func comparePair(p *incident.Partition, c *pair) []string {
 	if c.Losses != nil {
 		got := slices.Clone(p.Losses)
 		for _, w := range *c.Losses {
-			at := slices.IndexFunc(got, func(l incident.Loss) bool {
+			at := slices.IndexFunc(got, func(l model.Loss) bool {
 				if l.Basis != w.Basis || deref(l.From) != deref(w.From) || w.To != nil && deref(l.To) != deref(w.To) && !(l.Basis == "trace" && l.To == nil) {
 					return false
 				}
@@ -185,7 +186,7 @@ func comparePair(p *incident.Partition, c *pair) []string {
 					}
 				}
 				for _, st := range w.States {
-					if !slices.ContainsFunc(l.Copies, func(x incident.CopyRef) bool { return string(x.State) == st }) {
+					if !slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool { return string(x.State) == st }) {
 						return false
 					}
 				}
@@ -204,7 +205,7 @@ func comparePair(p *incident.Partition, c *pair) []string {
 			got = slices.Delete(got, at, at+1)
 		}
 		for _, l := range got {
-			bad("loss invented: %s", strings.TrimSpace(lossLines([]incident.Loss{l}, true)))
+			bad("loss invented: %s", strings.TrimSpace(lossLines([]model.Loss{l}, true)))
 		}
 	}
 	for _, m := range c.MustNot {
@@ -226,7 +227,7 @@ func comparePair(p *incident.Partition, c *pair) []string {
 }
 
 // forbidden checks one must_not rule of a case.
-func forbidden(p *incident.Partition, rule, text string) []string {
+func forbidden(p *model.Partition, rule, text string) []string {
 	var out []string
 	for _, l := range p.Losses {
 		if rule == "loss" && l.Counts() || rule == "committed-yes" && l.Committed == commitment.Yes || rule == "holder" && len(l.HeldBy) > 0 {
@@ -238,7 +239,7 @@ func forbidden(p *incident.Partition, rule, text string) []string {
 			out = append(out, "must not: "+rule+": "+text)
 		}
 	}
-	if rule == "all-clear" && p.Ruling.Judged && !slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) {
+	if rule == "all-clear" && p.Ruling.Judged && !slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() }) {
 		out = append(out, "must not: "+rule+": "+text)
 	}
 	return out

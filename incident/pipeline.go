@@ -26,14 +26,14 @@ import (
 var errStartSkippedDamage = errors.New("the predicted start may be wrong, because it skipped bytes that turned out to be damaged; run the command again without --quick")
 
 // judge takes one partition through the stages that the options ask for.
-func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partition {
+func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *model.Partition {
 	p, ready := inc.prepareOnce(ctx, g)
 	inc.conclude(ctx, p, ready)
 	for attempt := 1; attempt < reader.Attempts && reader.Replaced(p); attempt++ {
 		p, ready = inc.prepare(ctx, g, nil)
 		inc.conclude(ctx, p, ready)
 	}
-	if slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.Readable() && c.Log.NeedsFullRead() }) {
+	if slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.NeedsFullRead() }) {
 		// A judge came across damage in a range that the quick read had skipped.
 		p, ready = inc.prepare(ctx, g.InFull(), nil)
 		inc.conclude(ctx, p, ready)
@@ -46,7 +46,7 @@ func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partit
 
 // prepare reads a partition and finds its leader. It needs no other partition. ready is false if
 // a read failed on the way, so that nothing can be concluded.
-func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap) (p *Partition, ready bool) {
+func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap) (p *model.Partition, ready bool) {
 	in, opt := inc.inputs(), &inc.opt
 	p = reader.Read(ctx, in, g, tap)
 	if opt.Files {
@@ -68,7 +68,7 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 }
 
 // conclude runs the stages after prepare.
-func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
+func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready bool) {
 	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
 	defer inc.finish(p)
 	defer rejoin.Judge(opt, p)
@@ -124,7 +124,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 }
 
 // CompareReplicas sets the Divergences of a partition that was judged without Options.Compare. The error is a failed read.
-func CompareReplicas(inc *Incident, p *Partition) error {
+func CompareReplicas(inc *Incident, p *model.Partition) error {
 	if err := missed.Find(&inc.opt, p); err != nil {
 		return err
 	}
@@ -132,14 +132,14 @@ func CompareReplicas(inc *Incident, p *Partition) error {
 }
 
 // compareCopies finds divergences and losses, and makes the predictions.
-func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *loss.Finder) {
+func (inc *Incident) compareCopies(ctx context.Context, p *model.Partition, losses *loss.Finder) {
 	defer losses.Estimates.Begin(p)()
 	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
 	if !succeeded(p, CompareReplicas(inc, p)) {
 		return
 	}
 	// In a hot copy, the search for losses also finds ranges that are undetermined.
-	if opt.DivergencesOnly && !slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.Hot() || c.End != model.EndFinal }) {
+	if opt.DivergencesOnly && !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Hot() || c.End != model.EndFinal }) {
 		return
 	}
 	if succeeded(p, crash.UnderShortest(p, losses.Find)) {
@@ -163,14 +163,14 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition, losses *lo
 }
 
 // lacksLeader reports whether the log of the partition's leader may not be among the inputs.
-func lacksLeader(p *Partition) bool {
+func lacksLeader(p *model.Partition) bool {
 	r := &p.Ruling
 	isAbsent := r.LeaderCopy == nil && r.Outline == nil
 	return !r.Judged || isAbsent || (r.Guess && len(p.Live()) == 1)
 }
 
 // reportTruncated compares each replica with what kafsck prestart has kept of it, where no leader's log can say what is lost.
-func (inc *Incident) reportTruncated(p *Partition, losses *loss.Finder) error {
+func (inc *Incident) reportTruncated(p *model.Partition, losses *loss.Finder) error {
 	for _, c := range p.ReadableLive() {
 		if len(c.Log.Partition.Prestart) == 0 || p.Ruling.Removed {
 			continue
@@ -185,7 +185,7 @@ func (inc *Incident) reportTruncated(p *Partition, losses *loss.Finder) error {
 }
 
 // succeeded reports whether err is nil. After a failed read it withdraws all conclusions about p.
-func succeeded(p *Partition, err error) bool {
+func succeeded(p *model.Partition, err error) bool {
 	if err != nil {
 		p.ReadFailed(p.Name, err)
 		p.Ruling.Judged, p.Ruling.Reason = false, "a copy could not be read: "+err.Error()
@@ -199,7 +199,7 @@ func succeeded(p *Partition, err error) bool {
 }
 
 // finish completes a partition, however far it got, and closes its files.
-func (inc *Incident) finish(p *Partition) {
+func (inc *Incident) finish(p *model.Partition) {
 	if inc.opt.Starts != nil {
 		predict.ListStarts(inc.inputs(), p)
 	}
@@ -219,14 +219,14 @@ func (inc *Incident) finish(p *Partition) {
 // Partitions judges every partition, in the order of their names. Work runs
 // ahead on all cores; a partition is handed over when it and all before it are
 // done. The iteration ends early with ctx.
-func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
+func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*model.Partition] {
 	return inc.SomePartitions(ctx, func(int) bool { return true })
 }
 
 // SomePartitions is Partitions for those whose index in Refs is kept. Unlike with Options.Match,
 // each is judged exactly as in a run over all of them.
-func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bool) iter.Seq[*Partition] {
-	return func(yield func(*Partition) bool) {
+func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bool) iter.Seq[*model.Partition] {
+	return func(yield func(*model.Partition) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		var groups []*reader.PartitionDirs
@@ -238,7 +238,7 @@ func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bo
 		needsCommits := inc.needsCommits(groups)
 		schedule := reader.NewSchedule(&inc.opt)
 		weight := func(i int) int { return schedule.Weight(groups[i]) }
-		for p := range overlap.Weighted(ctx, len(groups), schedule.Capacity, weight, func(i int) *Partition {
+		for p := range overlap.Weighted(ctx, len(groups), schedule.Capacity, weight, func(i int) *model.Partition {
 			if needsCommits && topics.KeepsPositions(groups[i].Ref().Topic) {
 				inc.Groups(ctx)
 			}

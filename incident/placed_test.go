@@ -9,6 +9,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
@@ -154,13 +155,13 @@ func TestCandidatesNameGroups(t *testing.T) {
 		t.Fatalf("%d candidates", len(p.Candidates))
 	}
 	for _, c := range p.Candidates {
-		var groups []incident.GroupLoss
+		var groups []model.GroupLoss
 		for _, l := range c.Losses {
 			groups = append(groups, l.Groups...)
 		}
 		switch c.Leader.ID {
 		case 1:
-			if len(groups) != 1 || groups[0].Group != "billing" || groups[0].Read != 150 || groups[0].Meets != incident.MeetsTruncation || groups[0].GapFrom != 100 || groups[0].LogEnd != 100 {
+			if len(groups) != 1 || groups[0].Group != "billing" || groups[0].Read != 150 || groups[0].Meets != model.MeetsTruncation || groups[0].GapFrom != 100 || groups[0].LogEnd != 100 {
 				t.Errorf("broker 1: %+v", groups)
 			}
 		case 2:

@@ -10,24 +10,18 @@ import (
 	"kafsck/incident/txns"
 )
 
-// PartialCount counts the committed transactions that a loss has left visible only in part.
-type PartialCount = model.PartialCount
-
-// BlockedProducer is a transactional producer whose markers the partitions reject.
-type BlockedProducer = txns.BlockedProducer
-
 // partialCounts is the result of one trace, which the first partition that needs it makes for all others.
 type partialCounts struct {
 	once  sync.Once
-	trace *Trace
-	count PartialCount
+	trace *txns.Trace
+	count model.PartialCount
 
 	topicsOnce sync.Once
 	topics     map[string]bool
 }
 
 // judgeProducers finds what a loss means for the transactional producers.
-func (inc *Incident) judgeProducers(ctx context.Context, p *Partition) {
+func (inc *Incident) judgeProducers(ctx context.Context, p *model.Partition) {
 	if inc.opt.Transactions {
 		p.Findings = append(p.Findings, inc.txns.BlockedFindings(ctx, p)...)
 		p.Findings = append(p.Findings, inc.txns.LaterCommits(ctx, p)...)
@@ -48,7 +42,7 @@ func (inc *Incident) judgeProducers(ctx context.Context, p *Partition) {
 			partial := inc.tracePartial(ctx)
 			p.Partial = partial.count
 			// The export of any other record includes these.
-			if !slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() && len(l.HeldBy) > 0 }) {
+			if !slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && len(l.HeldBy) > 0 }) {
 				p.Hidden = partial.trace.HiddenIn(p, isKnown)
 			}
 		}
@@ -81,7 +75,7 @@ func (inc *Incident) tracePartial(ctx context.Context) *partialCounts {
 }
 
 // countPartial judges the topics of all transactions once more, whichever partitions this run has selected.
-func (inc *Incident) countPartial(ctx context.Context) (trace *Trace, count PartialCount) {
+func (inc *Incident) countPartial(ctx context.Context) (trace *txns.Trace, count model.PartialCount) {
 	names := inc.transactionalTopics(ctx)
 	other := inc.With(func(o *Options) {
 		o.Match = func(topic string, _ int32) bool { return names[topic] || slices.Contains(model.InternalTopics, topic) }

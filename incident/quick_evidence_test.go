@@ -11,6 +11,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -49,7 +51,7 @@ func TestQuickSkipsEqualMetadata(t *testing.T) {
 
 func TestQuickDecodesCommitsOnlyWhenNeeded(t *testing.T) {
 	// The partitions of __consumer_offsets are not selected, so reading them counts as extra progress.
-	judge := func(tree fstest.MapFS, ref incident.Ref, quick bool) (p *incident.Partition, extraBytes int64) {
+	judge := func(tree fstest.MapFS, ref reader.Ref, quick bool) (p *model.Partition, extraBytes int64) {
 		var read atomic.Int64
 		inc := openCase(t, incident.Options{Compare: true, Quick: quick, QuickProbeBytes: 1}, tree).With(func(o *incident.Options) {
 			o.Match = func(topic string, n int32) bool { return topic == ref.Topic && n == ref.Number }

@@ -13,10 +13,12 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // incidentArchives are the archives in which every fault is one that Kafka or a power cut made.
@@ -39,7 +41,7 @@ func clustersIn(tree fstest.MapFS) []string {
 }
 
 // judgedWithPredictions judges all partitions with every stage. probeBytes is 0 for a full run.
-func judgedWithPredictions(t *testing.T, fsys rofs.FS, probeBytes int64) []*incident.Partition {
+func judgedWithPredictions(t *testing.T, fsys rofs.FS, probeBytes int64) []*model.Partition {
 	t.Helper()
 	c, err := logdir.DiscoverFS(fsys, "case", logdir.Options{})
 	if err != nil {
@@ -47,8 +49,8 @@ func judgedWithPredictions(t *testing.T, fsys rofs.FS, probeBytes int64) []*inci
 	}
 	t.Cleanup(func() { c.Close() })
 	inc := incident.Open(c, incident.Options{Compare: true, Files: true, Transactions: true, Quick: probeBytes > 0, QuickProbeBytes: probeBytes,
-		Leadership: &incident.LeaderOptions{Version: broker.Latest}})
-	starts, err := inc.Start(t.Context(), incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Latest}})
+		Leadership: &model.LeaderOptions{Version: broker.Latest}})
+	starts, err := inc.Start(t.Context(), predict.StartOptions{StartOptions: broker.StartOptions{Version: broker.Latest}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +59,7 @@ func judgedWithPredictions(t *testing.T, fsys rofs.FS, probeBytes int64) []*inci
 }
 
 // answers returns what a quick run must get right about a partition, by subject.
-func answers(t *testing.T, p *incident.Partition) map[string]string {
+func answers(t *testing.T, p *model.Partition) map[string]string {
 	t.Helper()
 	out := map[string]string{}
 	add := func(subject string, values ...any) {
@@ -92,16 +94,16 @@ func answers(t *testing.T, p *incident.Partition) map[string]string {
 }
 
 // faultIsUnread reports whether the full run found something wrong in a range that the quick run skipped.
-func faultIsUnread(full, quick *incident.Partition) bool {
+func faultIsUnread(full, quick *model.Partition) bool {
 	for i, c := range quick.Copies {
 		if !c.Readable() || !full.Copies[i].Readable() {
 			continue
 		}
 		for _, u := range c.Log.Unread {
-			damaged := slices.ContainsFunc(full.Copies[i].Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+			damaged := slices.ContainsFunc(full.Copies[i].Log.Anomalies.Kept, func(a anomaly.Anomaly) bool {
 				return a.File == nil && a.Segment == u.Segment && u.Position <= a.Position && a.Position < u.End()
 			})
-			differs := slices.ContainsFunc(full.Divergences, func(d incident.Divergence) bool { return d.From < u.To && u.From < d.To })
+			differs := slices.ContainsFunc(full.Divergences, func(d model.Divergence) bool { return d.From < u.To && u.From < d.To })
 			if damaged || differs {
 				return true
 			}
@@ -146,13 +148,13 @@ func compareQuick(t *testing.T, name string, fsys rofs.FS, probeBytes int64, exc
 }
 
 // lossTakenBack returns an offset that only the quick run reports as lost, or "".
-func lossTakenBack(full, quick *incident.Partition) string {
+func lossTakenBack(full, quick *model.Partition) string {
 	for _, l := range quick.Losses {
 		if l.From == nil || l.To == nil {
 			continue
 		}
 		for offset := *l.From; offset < min(*l.To, *l.From+10_000); offset++ {
-			if !slices.ContainsFunc(full.Losses, func(x incident.Loss) bool {
+			if !slices.ContainsFunc(full.Losses, func(x model.Loss) bool {
 				return x.From != nil && *x.From <= offset && (x.To == nil || offset < *x.To)
 			}) {
 				return fmt.Sprint("offset ", offset)

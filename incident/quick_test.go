@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
@@ -123,7 +124,7 @@ func TestQuickStartsOverWhenAJudgeReadsDamage(t *testing.T) {
 	}
 	tree[quickFile(2, 2000, "log")].Data[700*batchSize+100] ^= 1
 	p := judgedWithPredictions(t, rofs.FromFS(tree), replica.DefaultProbeBytes)[0]
-	if l := p.Copies[1].Log; len(l.Unread) > 0 || l.Anomalies.Counts[replica.BadChecksum] != 1 {
+	if l := p.Copies[1].Log; len(l.Unread) > 0 || l.Anomalies.Counts[anomaly.BadChecksum] != 1 {
 		t.Errorf("unread %v, anomalies %v", l.Unread, l.Anomalies.Counts)
 	}
 	if !slices.ContainsFunc(p.Errors, func(e logdir.PathError) bool { return e.Path == p.Name }) {

@@ -14,6 +14,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -110,7 +111,7 @@ func TestNoReadableRecordIsCountedAsLost(t *testing.T) {
 
 // requireUnreadable fails if a loss counts an offset whose only acknowledged record the leader has there. Kafka reuses
 // offsets, so a loss may mean another record, but it must then name that record's epoch.
-func requireUnreadable(t *testing.T, stage string, p *incident.Partition, acked map[ackedPlace][]string) {
+func requireUnreadable(t *testing.T, stage string, p *model.Partition, acked map[ackedPlace][]string) {
 	leader := p.LossBaseline()
 	for _, l := range p.Losses {
 		if !l.Counts() || l.Records == nil || !leader.Readable() {
@@ -122,7 +123,7 @@ func requireUnreadable(t *testing.T, stage string, p *incident.Partition, acked 
 			}
 			isOfOtherEpoch := len(l.Epochs) > 0 && !slices.Contains(l.Epochs, leader.EpochAt(r.Offset))
 			if !isOfOtherEpoch && slices.Equal(acked[ackedPlace{p.Name, r.Offset}], []string{string(r.Value)}) {
-				t.Errorf("%s %s: offset %d is readable, but is counted in %s", stage, p.Name, r.Offset, lossLines([]incident.Loss{l}, true))
+				t.Errorf("%s %s: offset %d is readable, but is counted in %s", stage, p.Name, r.Offset, lossLines([]model.Loss{l}, true))
 				break
 			}
 		}

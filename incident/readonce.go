@@ -15,13 +15,13 @@ import (
 // are evidence about the others. Whichever need comes first reads it for both.
 type sharedRead struct {
 	mu       sync.Mutex
-	evidence *Partition // a copy that later stages do not change
-	pending  *Partition // nil once the pipeline has taken it
-	ready    bool       // see prepare
+	evidence *model.Partition // a copy that later stages do not change
+	pending  *model.Partition // nil once the pipeline has taken it
+	ready    bool             // see prepare
 }
 
 // isShared reports whether both needs can arise for a partition.
-func (inc *Incident) isShared(ref Ref) bool {
+func (inc *Incident) isShared(ref reader.Ref) bool {
 	_, internal := internaltopic.TopicOf(ref.Topic)
 	if !internal || len(ref.Brokers) == 0 {
 		return false
@@ -66,7 +66,7 @@ func (inc *Incident) readShared(ctx context.Context, g *reader.PartitionDirs, ta
 	}
 }
 
-func evidenceOf(p *Partition) *Partition {
+func evidenceOf(p *model.Partition) *model.Partition {
 	e := *p
 	e.Copies, e.Findings, e.Undetermined, e.Errors = nil, nil, nil, nil
 	e.Crashes = slices.Clone(p.Crashes)
@@ -85,7 +85,7 @@ func evidenceOf(p *Partition) *Partition {
 }
 
 // prepareOnce is prepare for the pipeline.
-func (inc *Incident) prepareOnce(ctx context.Context, g *reader.PartitionDirs) (p *Partition, ready bool) {
+func (inc *Incident) prepareOnce(ctx context.Context, g *reader.PartitionDirs) (p *model.Partition, ready bool) {
 	if inc.isShared(g.Ref()) {
 		inc.readShared(ctx, g, nil, func(s *sharedRead) { p, ready, s.pending = s.pending, s.ready, nil })
 	}
@@ -96,7 +96,7 @@ func (inc *Incident) prepareOnce(ctx context.Context, g *reader.PartitionDirs) (
 }
 
 // readEvidence reads a partition of an internal topic and finds its leader.
-func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap, work *model.Work) (p *Partition) {
+func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap, work *model.Work) (p *model.Partition) {
 	if inc.isShared(g.Ref()) {
 		inc.readShared(ctx, g, tap, func(s *sharedRead) { p = new(*s.evidence) })
 		p.Errors = unreported(p.Errors, inc.Case.Errors)

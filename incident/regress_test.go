@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 )
@@ -20,7 +20,7 @@ func two(first, second string) string {
 	return out
 }
 
-func judged(t *testing.T, spec string) *incident.Partition {
+func judged(t *testing.T, spec string) *model.Partition {
 	t.Helper()
 	got, errs := tell(rofs.FromFS(logtest.FS(t, spec)))
 	if len(errs) > 0 || len(got) != 1 {
@@ -36,7 +36,7 @@ func judged(t *testing.T, spec string) *incident.Partition {
 func TestHoleInEveryCopy(t *testing.T) {
 	tail := "segment 40\nbatch base=40 records=10 epoch=0\nepochs 0:0\nhw 50\n"
 	p := judged(t, two(tail, tail))
-	if len(p.Losses) != 1 || p.Losses[0].Committed != commitment.Yes || *p.Losses[0].From != 20 || *p.Losses[0].To != 40 || p.Losses[0].Cause != incident.CauseMissingRange {
+	if len(p.Losses) != 1 || p.Losses[0].Committed != commitment.Yes || *p.Losses[0].From != 20 || *p.Losses[0].To != 40 || p.Losses[0].Cause != model.CauseMissingRange {
 		t.Errorf("losses %s", lossLines(p.Losses, true))
 	}
 }

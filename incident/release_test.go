@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/predict"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -37,7 +38,7 @@ func TestReleaseForAllPredictions(t *testing.T) {
 		if v, hint := inc.Clusters[0].ReleaseFor(broker.Version{Major: 2, Minor: 8}, true); v != (broker.Version{Major: 2, Minor: 8}) || hint != nil {
 			t.Errorf("%s, named: %s, %+v", x.archive, v, hint)
 		}
-		starts, err := inc.Start(context.Background(), incident.StartOptions{})
+		starts, err := inc.Start(context.Background(), predict.StartOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -42,7 +43,7 @@ func TestLeaderByServerLogs(t *testing.T) {
 					t.Errorf("%s %s %s: leader %v, why %q; want %d", name, stage, part, r.Leader, r.Why, *w.Leader)
 				}
 				for _, l := range w.Losses {
-					if !slices.ContainsFunc(p.Losses, func(x incident.Loss) bool { return x.From != nil && l.From != nil && *x.From == *l.From }) {
+					if !slices.ContainsFunc(p.Losses, func(x model.Loss) bool { return x.From != nil && l.From != nil && *x.From == *l.From }) {
 						t.Errorf("%s %s %s: nothing lost from %d: %s", name, stage, part, *l.From, lossLines(p.Losses, false))
 					}
 				}

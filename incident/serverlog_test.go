@@ -11,6 +11,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -64,8 +65,8 @@ func TestServerLogs(t *testing.T) {
 					before := plain[part].Losses
 					for i := range p.Losses {
 						l := &p.Losses[i]
-						if slices.ContainsFunc(before, func(b incident.Loss) bool {
-							return lossLines([]incident.Loss{b}, true) == lossLines(p.Losses[i:i+1], true)
+						if slices.ContainsFunc(before, func(b model.Loss) bool {
+							return lossLines([]model.Loss{b}, true) == lossLines(p.Losses[i:i+1], true)
 						}) {
 							continue
 						}
@@ -91,11 +92,11 @@ func TestServerLogs(t *testing.T) {
 }
 
 // candidateLoses reports whether a loss is what was foretold if this broker led.
-func candidateLoses(p *incident.Partition, leader incident.BrokerRef, l *incident.Loss) bool {
+func candidateLoses(p *model.Partition, leader model.BrokerRef, l *model.Loss) bool {
 	for i := range p.Candidates {
 		c := &p.Candidates[i]
-		if c.Leader == leader && slices.ContainsFunc(c.Losses, func(x incident.Loss) bool {
-			return lossLines([]incident.Loss{x}, true) == lossLines([]incident.Loss{*l}, true)
+		if c.Leader == leader && slices.ContainsFunc(c.Losses, func(x model.Loss) bool {
+			return lossLines([]model.Loss{x}, true) == lossLines([]model.Loss{*l}, true)
 		}) {
 			return true
 		}
@@ -103,12 +104,12 @@ func candidateLoses(p *incident.Partition, leader incident.BrokerRef, l *inciden
 	return false
 }
 
-func hasKind(l *incident.Loss, k commitment.Kind) bool {
+func hasKind(l *model.Loss, k commitment.Kind) bool {
 	return slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == k })
 }
 
 // inRanges counts the offsets of a loss that lie in ranges.
-func inRanges(l *incident.Loss, ranges [][2]int64) int64 {
+func inRanges(l *model.Loss, ranges [][2]int64) int64 {
 	n := int64(0)
 	for _, r := range ranges {
 		if l.From != nil && l.To != nil {
@@ -119,7 +120,7 @@ func inRanges(l *incident.Loss, ranges [][2]int64) int64 {
 }
 
 // opened judges a tree with options and returns the notes as well.
-func opened(t *testing.T, fixtureName, stage string, logs ...*serverlog.File) (*incident.Incident, map[string]*incident.Partition) {
+func opened(t *testing.T, fixtureName, stage string, logs ...*serverlog.File) (*incident.Incident, map[string]*model.Partition) {
 	t.Helper()
 	c, err := logdir.DiscoverFS(rofs.FromFS(below(fixture.Tree(t, fixtureName), stage)), "case", logdir.Options{})
 	if err != nil {
@@ -127,7 +128,7 @@ func opened(t *testing.T, fixtureName, stage string, logs ...*serverlog.File) (*
 	}
 	t.Cleanup(func() { c.Close() })
 	inc := incident.Open(c, incident.Options{Compare: true, ServerLogs: logs})
-	out := map[string]*incident.Partition{}
+	out := map[string]*model.Partition{}
 	for p := range inc.Partitions(context.Background()) {
 		out[p.Name] = p
 	}

@@ -9,19 +9,21 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 
 // startsOf judges a stage with the next start of every broker.
-func startsOf(t *testing.T, name, stage, version string) map[string]*incident.PartitionStart {
+func startsOf(t *testing.T, name, stage, version string) map[string]*model.PartitionStart {
 	t.Helper()
 	return startsIn(t, below(fixture.Tree(t, name), stage), version)
 }
 
 // startsIn judges a tree with the next start of every broker.
-func startsIn(t *testing.T, tree fstest.MapFS, version string) map[string]*incident.PartitionStart {
+func startsIn(t *testing.T, tree fstest.MapFS, version string) map[string]*model.PartitionStart {
 	t.Helper()
 	v, err := broker.ParseVersion(version)
 	if err != nil {
@@ -32,12 +34,12 @@ func startsIn(t *testing.T, tree fstest.MapFS, version string) map[string]*incid
 		t.Fatal(err)
 	}
 	inc := incident.Open(c, incident.Options{})
-	s, err := inc.Start(context.Background(), incident.StartOptions{StartOptions: broker.StartOptions{Version: v, KeepStray: true}})
+	s, err := inc.Start(context.Background(), predict.StartOptions{StartOptions: broker.StartOptions{Version: v, KeepStray: true}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	inc.ExpectStarts(s)
-	out := map[string]*incident.PartitionStart{}
+	out := map[string]*model.PartitionStart{}
 	for p := range inc.Partitions(context.Background()) {
 		for _, ps := range p.Starts {
 			out[p.Name+" on "+ps.Start.Broker.Name] = ps
@@ -106,7 +108,7 @@ func TestWatermarkHeldBy(t *testing.T) {
 		if ps == nil || ps.Cut.Bytes == 0 {
 			t.Fatalf("%s: nothing is cut: %+v", tc.name, ps)
 		}
-		names := func(list []incident.BrokerRef) string {
+		names := func(list []model.BrokerRef) string {
 			var out []string
 			for _, b := range list {
 				out = append(out, b.Name)

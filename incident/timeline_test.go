@@ -12,16 +12,17 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/incident/history"
 	"kafsck/internal/testing/fixture"
 	"kafsck/serverlog"
 )
 
 // timeline tells the timeline of a tree.
-func timeline(t testing.TB, opt incident.Options, skew incident.TimelineOptions, tree fstest.MapFS) (*incident.Timeline, []incident.TimelineEvent) {
+func timeline(t testing.TB, opt incident.Options, skew history.TimelineOptions, tree fstest.MapFS) (*history.Timeline, []history.TimelineEvent) {
 	t.Helper()
 	opt.Compare = true
 	inc := openCase(t, opt, tree)
-	line := inc.NewTimeline(inc.Histories(incident.HistoryOptions{}), skew)
+	line := inc.NewTimeline(inc.Histories(history.HistoryOptions{}), skew)
 	for p := range inc.Partitions(context.Background()) {
 		line.Add(p)
 		for _, e := range p.Errors {
@@ -33,9 +34,9 @@ func timeline(t testing.TB, opt incident.Options, skew incident.TimelineOptions,
 }
 
 // find returns the one row of a kind whose words contain all of says.
-func find(t testing.TB, rows []incident.TimelineEvent, kind string, says ...string) *incident.TimelineEvent {
+func find(t testing.TB, rows []history.TimelineEvent, kind string, says ...string) *history.TimelineEvent {
 	t.Helper()
-	var found *incident.TimelineEvent
+	var found *history.TimelineEvent
 	for i := range rows {
 		fits := rows[i].Kind == kind
 		for _, s := range says {
@@ -56,16 +57,16 @@ func find(t testing.TB, rows []incident.TimelineEvent, kind string, says ...stri
 
 // unclean-election, stage-b: what happened, in the order of README.md.
 func TestTimeline(t *testing.T) {
-	_, rows := timeline(t, incident.Options{}, incident.TimelineOptions{}, below(fixture.Tree(t, "unclean-election"), "stage-b"))
-	order := []*incident.TimelineEvent{
-		find(t, rows, incident.TopicCreated, "unclean-demo"),
-		find(t, rows, incident.TimeFirstWrite, "epoch 0", "offsets 0–99", "brokers 1 and 2"),
-		find(t, rows, incident.TimeLeadership, "broker 2 left the ISR"),
-		find(t, rows, incident.TimeLastWrite, "epoch 0", "offsets 100–199", "on broker 1"),
-		find(t, rows, incident.TimeLeadership, "no leader"),
-		find(t, rows, incident.ConfigSet, "unclean.leader.election.enable = true"),
-		find(t, rows, incident.TimeUnclean, "broker 2 elected UNCLEANLY"),
-		find(t, rows, incident.TimeFirstWrite, "epoch 2", "offsets 100–119", "on broker 2"),
+	_, rows := timeline(t, incident.Options{}, history.TimelineOptions{}, below(fixture.Tree(t, "unclean-election"), "stage-b"))
+	order := []*history.TimelineEvent{
+		find(t, rows, history.TopicCreated, "unclean-demo"),
+		find(t, rows, history.TimeFirstWrite, "epoch 0", "offsets 0–99", "brokers 1 and 2"),
+		find(t, rows, history.TimeLeadership, "broker 2 left the ISR"),
+		find(t, rows, history.TimeLastWrite, "epoch 0", "offsets 100–199", "on broker 1"),
+		find(t, rows, history.TimeLeadership, "no leader"),
+		find(t, rows, history.ConfigSet, "unclean.leader.election.enable = true"),
+		find(t, rows, history.TimeUnclean, "broker 2 elected UNCLEANLY"),
+		find(t, rows, history.TimeFirstWrite, "epoch 2", "offsets 100–119", "on broker 2"),
 	}
 	for i := 1; i < len(order); i++ {
 		if order[i].TimeMs < order[i-1].TimeMs {
@@ -77,9 +78,9 @@ func TestTimeline(t *testing.T) {
 		if e.Backwards || e.TimeMs != e.RawMs {
 			t.Errorf("%+v", e)
 		}
-		want := incident.ControllerClock
+		want := history.ControllerClock
 		if e.MetadataOffset < 0 {
-			want = incident.ClientClock
+			want = history.ClientClock
 		}
 		if e.Clock != want {
 			t.Errorf("clock %q of %q", e.Clock, e.Says)
@@ -100,20 +101,20 @@ func TestTimeline(t *testing.T) {
 // whatever the clocks say.
 func TestSkew(t *testing.T) {
 	tree := below(fixture.Tree(t, "unclean-election"), "stage-b")
-	_, plain := timeline(t, incident.Options{}, incident.TimelineOptions{}, tree)
-	_, skewed := timeline(t, incident.Options{}, incident.TimelineOptions{Skew: map[int32]time.Duration{3: -90 * time.Second}}, tree)
-	a, b := find(t, plain, incident.TimeUnclean, "UNCLEANLY"), find(t, skewed, incident.TimeUnclean, "UNCLEANLY")
+	_, plain := timeline(t, incident.Options{}, history.TimelineOptions{}, tree)
+	_, skewed := timeline(t, incident.Options{}, history.TimelineOptions{Skew: map[int32]time.Duration{3: -90 * time.Second}}, tree)
+	a, b := find(t, plain, history.TimeUnclean, "UNCLEANLY"), find(t, skewed, history.TimeUnclean, "UNCLEANLY")
 	if b.TimeMs != a.TimeMs+90_000 || b.RawMs != a.RawMs || b.ClockOf != 3 {
 		t.Errorf("%+v\n%+v", a, b)
 	}
-	w := find(t, skewed, incident.TimeFirstWrite, "epoch 2")
-	if w.TimeMs != w.RawMs || w.Clock != incident.ClientClock {
+	w := find(t, skewed, history.TimeFirstWrite, "epoch 2")
+	if w.TimeMs != w.RawMs || w.Clock != history.ClientClock {
 		t.Errorf("a client's clock was corrected: %+v", w)
 	}
-	if slices.IndexFunc(skewed, func(e incident.TimelineEvent) bool {
-		return e.Kind == incident.TimeFirstWrite && strings.Contains(e.Says, "epoch 2")
+	if slices.IndexFunc(skewed, func(e history.TimelineEvent) bool {
+		return e.Kind == history.TimeFirstWrite && strings.Contains(e.Says, "epoch 2")
 	}) >
-		slices.IndexFunc(skewed, func(e incident.TimelineEvent) bool { return e.Kind == incident.TimeUnclean }) {
+		slices.IndexFunc(skewed, func(e history.TimelineEvent) bool { return e.Kind == history.TimeUnclean }) {
 		t.Error("the row did not move")
 	}
 }
@@ -131,25 +132,25 @@ func TestFileTimes(t *testing.T) {
 	own := *tree["broker-2/replication-offset-checkpoint"]
 	own.ModTime = at
 	tree["broker-2/replication-offset-checkpoint"] = &own
-	line, rows := timeline(t, incident.Options{}, incident.TimelineOptions{Skew: map[int32]time.Duration{2: time.Second}}, tree)
+	line, rows := timeline(t, incident.Options{}, history.TimelineOptions{Skew: map[int32]time.Duration{2: time.Second}}, tree)
 	if len(line.Notes) != 0 {
 		t.Errorf("notes %v", line.Notes)
 	}
 	// expected.json: broker 2's high watermark is 120.
-	e := find(t, rows, incident.TimeCheckpoint, "replication-offset-checkpoint on broker 2", "high watermark 120")
-	if e.RawMs != at.UnixMilli() || e.TimeMs != at.UnixMilli()-1000 || e.Clock != incident.FileClock || e.ClockOf != 2 {
+	e := find(t, rows, history.TimeCheckpoint, "replication-offset-checkpoint on broker 2", "high watermark 120")
+	if e.RawMs != at.UnixMilli() || e.TimeMs != at.UnixMilli()-1000 || e.Clock != history.FileClock || e.ClockOf != 2 {
 		t.Errorf("%+v", e)
 	}
-	find(t, rows, incident.TimeFile, "00000000000000000000.log on broker 1", "log end 200")
-	find(t, rows, incident.TimeCheckpoint, "leader-epoch-checkpoint on broker 2", "epoch 2 from offset 100")
+	find(t, rows, history.TimeFile, "00000000000000000000.log on broker 1", "log end 200")
+	find(t, rows, history.TimeCheckpoint, "leader-epoch-checkpoint on broker 2", "epoch 2 from offset 100")
 
 	for name := range tree {
 		own := *tree[name]
 		own.ModTime = at
 		tree[name] = &own
 	}
-	line, rows = timeline(t, incident.Options{}, incident.TimelineOptions{}, tree)
-	if len(line.Notes) != 3 || slices.ContainsFunc(rows, func(e incident.TimelineEvent) bool { return e.Clock == incident.FileClock }) {
+	line, rows = timeline(t, incident.Options{}, history.TimelineOptions{}, tree)
+	if len(line.Notes) != 3 || slices.ContainsFunc(rows, func(e history.TimelineEvent) bool { return e.Clock == history.FileClock }) {
 		t.Errorf("notes %v", line.Notes)
 	}
 }
@@ -167,12 +168,12 @@ func TestServerLogRows(t *testing.T) {
 		t.Fatal(err)
 	}
 	tree := below(fixture.Tree(t, "unclean-election"), "stage-c")
-	_, rows := timeline(t, incident.Options{ServerLogs: []*serverlog.File{file}}, incident.TimelineOptions{}, tree)
-	cut := find(t, rows, incident.TimeServerLog, "below high watermark 200")
-	if cut.Clock != incident.BrokerClock || cut.ClockOf != 1 || cut.From != 100 || cut.Partition != "unclean-demo-0" {
+	_, rows := timeline(t, incident.Options{ServerLogs: []*serverlog.File{file}}, history.TimelineOptions{}, tree)
+	cut := find(t, rows, history.TimeServerLog, "below high watermark 200")
+	if cut.Clock != history.BrokerClock || cut.ClockOf != 1 || cut.From != 100 || cut.Partition != "unclean-demo-0" {
 		t.Errorf("%+v", cut)
 	}
-	trace := find(t, rows, incident.TimeTrace, "offsets 100–199", "committed: yes")
+	trace := find(t, rows, history.TimeTrace, "offsets 100–199", "committed: yes")
 	if trace.MetadataOffset >= 0 || trace.TimeMs > cut.TimeMs {
 		t.Errorf("%+v", trace)
 	}
@@ -180,8 +181,8 @@ func TestServerLogRows(t *testing.T) {
 
 // Without metadata the logs still have a timeline.
 func TestTimelineOfZooKeeper(t *testing.T) {
-	_, rows := timeline(t, incident.Options{}, incident.TimelineOptions{}, below(fixture.Tree(t, "zk-unclean-election"), "stage-b"))
-	first := find(t, rows, incident.TimeFirstWrite, "epoch 3")
+	_, rows := timeline(t, incident.Options{}, history.TimelineOptions{}, below(fixture.Tree(t, "zk-unclean-election"), "stage-b"))
+	first := find(t, rows, history.TimeFirstWrite, "epoch 3")
 	if first.Partition != "zk-unclean-0" || first.From != 100 || first.To != 120 {
 		t.Errorf("%+v", first)
 	}
@@ -190,9 +191,9 @@ func TestTimelineOfZooKeeper(t *testing.T) {
 // A window leaves out what lies outside it.
 func TestTimelineWindow(t *testing.T) {
 	tree := below(fixture.Tree(t, "unclean-election"), "stage-b")
-	_, all := timeline(t, incident.Options{}, incident.TimelineOptions{}, tree)
-	at := find(t, all, incident.TimeUnclean, "UNCLEANLY").TimeMs
-	_, rows := timeline(t, incident.Options{}, incident.TimelineOptions{FromMs: at, ToMs: at + 1000}, tree)
+	_, all := timeline(t, incident.Options{}, history.TimelineOptions{}, tree)
+	at := find(t, all, history.TimeUnclean, "UNCLEANLY").TimeMs
+	_, rows := timeline(t, incident.Options{}, history.TimelineOptions{FromMs: at, ToMs: at + 1000}, tree)
 	if len(rows) != 3 { // the election, the first and the last batch behind it
 		t.Errorf("%d rows", len(rows))
 	}

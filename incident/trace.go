@@ -6,30 +6,17 @@ import (
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
 	"kafsck/internal/admin/groupreset"
-	"kafsck/replica"
 )
-
-// These types describe what a loss has done to transactions that span partitions.
-type (
-	Tracer             = txns.Tracer
-	Trace              = txns.Trace
-	PartialTransaction = txns.PartialTransaction
-	TransactionPart    = txns.TransactionPart
-	UnmarkedPart       = txns.UnmarkedPart
-	Pipeline           = topics.Pipeline
-)
-
-// IsOwnMarker reports whether the marker that ends t in the copy c proves the outcome of the record at an offset, which
-// was written under a producer epoch. After a lost marker, it may be that of a later transaction.
-func IsOwnMarker(p *Partition, c *Copy, t *replica.Transaction, offset int64, producerEpoch int16) bool {
-	return txns.IsOwnMarker(p, c, t, offset, producerEpoch)
-}
 
 // Tracer returns a tracer that takes the replicas as extended after a crash, unless shortest is set.
-func (inc *Incident) Tracer(shortest bool) *Tracer { return txns.NewTracer(inc.topics(), shortest) }
+func (inc *Incident) Tracer(shortest bool) *txns.Tracer {
+	return txns.NewTracer(inc.topics(), shortest)
+}
 
 // Pipelines lists the groups that commit their offsets inside transactions, without regard to any loss.
-func (inc *Incident) Pipelines(ctx context.Context) []*Pipeline { return inc.topics().Pipelines(ctx) }
+func (inc *Incident) Pipelines(ctx context.Context) []*topics.Pipeline {
+	return inc.topics().Pipelines(ctx)
+}
 
 // TracePipelines judges the partitions that pipelines read and write once more, and returns what a loss means for them.
 func (inc *Incident) TracePipelines(ctx context.Context) (list []groupreset.Pipeline) {
@@ -43,7 +30,7 @@ func (inc *Incident) TracePipelines(ctx context.Context) (list []groupreset.Pipe
 	other := inc.With(func(o *Options) {
 		o.Match, o.Compare, o.Transactions, o.Files, o.Records = nil, true, true, false, false
 	})
-	views := other.Groups(ctx).Views(GroupFilter{Group: func(name string) bool { return names[name] }, OffsetsPartition: -1})
+	views := other.Groups(ctx).Views(topics.GroupFilter{Group: func(name string) bool { return names[name] }, OffsetsPartition: -1})
 	for range other.MeetGroups(ctx, views) {
 	}
 	for _, v := range views {

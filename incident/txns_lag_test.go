@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/incident/txns"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -14,7 +15,7 @@ import (
 func TestTransactionOnALaggingFollowerDoesNotHang(t *testing.T) {
 	inc := openWith(t, fixture.Tree(t, "lagging-follower"), incident.Options{Transactions: true, Match: func(topic string, _ int32) bool { return topic == "ledger" }})
 	p := inc.One(t.Context(), inc.Refs()[0])
-	judge := inc.TransactionJudge(incident.TransactionOptions{})
+	judge := inc.TransactionJudge(txns.TransactionOptions{})
 	if x := judge.Judge(t.Context(), p).Copies[0].Open[0]; x.First != 154 || x.Hanging {
 		t.Errorf("out of sync: %+v", x)
 	}
@@ -37,7 +38,7 @@ func TestReplacedFileTimesMakeNoTransactionHang(t *testing.T) {
 		}
 		inc := openWith(t, tree, incident.Options{Transactions: true, Match: func(topic string, partition int32) bool { return topic == "ledger" && partition == 0 }})
 		hanging := map[int32]bool{}
-		for _, c := range inc.TransactionJudge(incident.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0])).Copies {
+		for _, c := range inc.TransactionJudge(txns.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0])).Copies {
 			for _, x := range c.Open {
 				hanging[c.Copy.Broker.ID] = x.Hanging
 			}

@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
+	"kafsck/incident/txns"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -34,20 +35,20 @@ func TestOutcomeOfATransactionWhoseMarkerAnElectionRemoved(t *testing.T) {
 	for _, c := range []struct {
 		name                    string
 		tree                    fstest.MapFS
-		basis                   incident.HangingBasis
+		basis                   txns.HangingBasis
 		decision, lostIn, cites string
 		truncated               bool // another copy has the marker
 	}{
-		{"before the followers truncate", stages("incident"), incident.ByCoordinator, "commit", "", began, true},
-		{"afterwards", stages("healed"), incident.ByCoordinator, "commit", "", began, false},
-		{"both copies", stages("incident", "healed"), incident.ByCoordinator, "commit", "", began, true},
-		{"compacted", compacted(stages("healed")), incident.ByCoordinator, "", "the unclean election of broker 1 (leader epoch 5)", "newer epoch", false},
-		{"compacted, without ZooKeeper", withoutPaths(compacted(stages("healed")), "zookeeper-1/"), incident.ByCoordinator, "", "the election of leader epoch 5, if that was unclean", "newer epoch", false},
-		{"compacted, with an earlier copy", compacted(stages("healed", "incident/broker-2")), incident.ByCoordinator, "commit", "", "marker at offset 323", true},
+		{"before the followers truncate", stages("incident"), txns.ByCoordinator, "commit", "", began, true},
+		{"afterwards", stages("healed"), txns.ByCoordinator, "commit", "", began, false},
+		{"both copies", stages("incident", "healed"), txns.ByCoordinator, "commit", "", began, true},
+		{"compacted", compacted(stages("healed")), txns.ByCoordinator, "", "the unclean election of broker 1 (leader epoch 5)", "newer epoch", false},
+		{"compacted, without ZooKeeper", withoutPaths(compacted(stages("healed")), "zookeeper-1/"), txns.ByCoordinator, "", "the election of leader epoch 5, if that was unclean", "newer epoch", false},
+		{"compacted, with an earlier copy", compacted(stages("healed", "incident/broker-2")), txns.ByCoordinator, "commit", "", "marker at offset 323", true},
 		{"no coordinator, with an earlier copy", withoutPaths(stages("healed", "incident/broker-2"), "__transaction_state"), "lost-marker", "commit", "", "marker at offset 323", true},
 	} {
 		inc := openWith(t, c.tree, incident.Options{Transactions: true, Match: func(topic string, n int32) bool { return topic == "ledger" && n == 0 }})
-		tx := inc.TransactionJudge(incident.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0]))
+		tx := inc.TransactionJudge(txns.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0]))
 		x := tx.Copies[0].Open[0]
 		if x.First != 319 || !x.Hanging || x.Basis != c.basis || x.Decision != c.decision || x.LostIn != c.lostIn || x.MarkerOnReplica || x.MarkerTruncated != c.truncated || !strings.Contains(x.Why, c.cites) {
 			t.Errorf("%s: %+v", c.name, x)
@@ -79,7 +80,7 @@ func TestOutcomeIsNeverThatOfAnotherTransaction(t *testing.T) {
 		}
 		tree[folder+"00000000000000000000.log"] = &fstest.MapFile{Data: log.Data[:at], ModTime: log.ModTime}
 		inc := openWith(t, tree, incident.Options{Transactions: true, Match: func(topic string, _ int32) bool { return topic == "ledger" }})
-		for _, x := range inc.TransactionJudge(incident.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0])).Copies[0].Open {
+		for _, x := range inc.TransactionJudge(txns.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0])).Copies[0].Open {
 			if known[x.Decision]++; x.Decision != "" && x.Decision != want {
 				t.Errorf("the transaction at offset %d: %s, want %s: %s", x.First, x.Decision, want, x.Why)
 			}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/incident/txns"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
@@ -20,15 +21,15 @@ import (
 )
 
 // judgeTransactions tells the transactions of every partition of a tree.
-func judgeTransactions(t *testing.T, fsys rofs.FS) map[string]*incident.Transactions {
+func judgeTransactions(t *testing.T, fsys rofs.FS) map[string]*txns.Transactions {
 	t.Helper()
 	c, err := logdir.DiscoverFS(fsys, "case", logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	inc := incident.Open(c, incident.Options{Transactions: true})
-	j := inc.TransactionJudge(incident.TransactionOptions{})
-	out := map[string]*incident.Transactions{}
+	j := inc.TransactionJudge(txns.TransactionOptions{})
+	out := map[string]*txns.Transactions{}
 	for p := range inc.Partitions(context.Background()) {
 		out[p.Name] = j.Judge(context.Background(), p)
 	}
@@ -54,7 +55,7 @@ func part(t *testing.T, tree fstest.MapFS, recording, from, to string) {
 }
 
 // said is the open transactions of a copy, in short.
-func said(c incident.CopyTransactions) string {
+func said(c txns.CopyTransactions) string {
 	var out []string
 	for _, x := range c.Open {
 		s := fmt.Sprintf("%d@%d %s", x.ProducerID, x.First, x.StateText())
@@ -129,7 +130,7 @@ func TestCoordinatorNotAmongInputs(t *testing.T) {
 	}
 	tx := judgeTransactions(t, rofs.FromFS(tree))["tx-orders-0"]
 	x := tx.Copies[0].Open[0]
-	if tx.CoordinatorUnknown == "" || !strings.Contains(x.Why, "2 years") && x.Basis == incident.ByCoordinator {
+	if tx.CoordinatorUnknown == "" || !strings.Contains(x.Why, "2 years") && x.Basis == txns.ByCoordinator {
 		t.Errorf("%+v", x)
 	}
 }
@@ -238,7 +239,7 @@ func TestTransactionsUnreadable(t *testing.T) {
 	inc := incident.Open(c, incident.Options{Transactions: true})
 	for p := range inc.Partitions(context.Background()) {
 		on = true
-		tx := inc.TransactionJudge(incident.TransactionOptions{}).Judge(context.Background(), p)
+		tx := inc.TransactionJudge(txns.TransactionOptions{}).Judge(context.Background(), p)
 		if len(tx.Errors) != 1 || !errors.Is(tx.Errors[0].Err, bad) || tx.MissingCount > 0 {
 			t.Errorf("%v, %+v", tx.Errors, tx.Missing)
 		}
@@ -258,7 +259,7 @@ func TestHangingFindings(t *testing.T) {
 		inc := incident.Open(c, incident.Options{Transactions: true})
 		for p := range inc.Partitions(context.Background()) {
 			got := ""
-			for _, f := range inc.TransactionJudge(incident.TransactionOptions{}).Findings(context.Background(), p) {
+			for _, f := range inc.TransactionJudge(txns.TransactionOptions{}).Findings(context.Background(), p) {
 				got += fmt.Sprintf("%s %s %d-%d: %s", f.Severity, f.Code, f.At.From, f.At.To, f.Next)
 			}
 			if !strings.HasPrefix(got, want) || want == "" && got != "" {
@@ -290,7 +291,7 @@ func TestHangingByFileTimesAlone(t *testing.T) {
 		inc := incident.Open(c, incident.Options{Transactions: true})
 		for p := range inc.Partitions(context.Background()) {
 			got := ""
-			for _, f := range inc.TransactionJudge(incident.TransactionOptions{}).Findings(context.Background(), p) {
+			for _, f := range inc.TransactionJudge(txns.TransactionOptions{}).Findings(context.Background(), p) {
 				got += fmt.Sprintf("%s %s", f.Severity, f.Code)
 			}
 			if got != want {

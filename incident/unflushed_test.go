@@ -13,6 +13,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/testing/fixture"
@@ -52,7 +53,7 @@ func serverLogsIn(t *testing.T, tree fstest.MapFS) (files []*serverlog.File) {
 
 // judgeUnflushed judges a stage either with the files of kafsck prestart or with the server logs, or with both. edit may
 // change what those files say.
-func judgeUnflushed(t *testing.T, stage string, kept, logged bool, edit func(*bundle.LogEnd)) (map[string]*incident.Partition, *unflushedTruth) {
+func judgeUnflushed(t *testing.T, stage string, kept, logged bool, edit func(*bundle.LogEnd)) (map[string]*model.Partition, *unflushedTruth) {
 	tree := below(fixture.Tree(t, "unflushed"), stage)
 	truth := new(unflushedTruth)
 	if err := json.Unmarshal(tree["truth.json"].Data, truth); err != nil {
@@ -76,7 +77,7 @@ func judgeUnflushed(t *testing.T, stage string, kept, logged bool, edit func(*bu
 	if logged {
 		opt.ServerLogs = serverLogsIn(t, tree)
 	}
-	partitions := map[string]*incident.Partition{}
+	partitions := map[string]*model.Partition{}
 	for p := range incident.Open(c, opt).Partitions(t.Context()) {
 		if !verdict.IsInternal(p.Topic) {
 			partitions[p.Name] = p
@@ -104,7 +105,7 @@ func TestLossesAgreeWithTheAcknowledgements(t *testing.T) {
 	}
 }
 
-func checkAgainstAcknowledged(t *testing.T, p *incident.Partition, truth *unflushedTruth) {
+func checkAgainstAcknowledged(t *testing.T, p *model.Partition, truth *unflushedTruth) {
 	lost := truth.Partitions[p.Name].Lost
 	total := verdict.Total(p.Topic, p.Losses).Lost()
 	if isExact := total.Ranges > 0 && !total.AtLeast; total.Records > lost || (isExact && total.Records < lost) {
@@ -122,10 +123,10 @@ func checkAgainstAcknowledged(t *testing.T, p *incident.Partition, truth *unflus
 	}
 }
 
-func checkWatermarksUsed(t *testing.T, p *incident.Partition, truth *unflushedTruth) {
+func checkWatermarksUsed(t *testing.T, p *model.Partition, truth *unflushedTruth) {
 	for _, cut := range truth.Cuts {
 		for offset := cut.Start; cut.Partition == p.Name && offset < cut.HighWatermarkCheckpoint; offset++ {
-			isProved := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Committed == commitment.Yes && l.Overlaps(offset, offset+1) })
+			isProved := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Committed == commitment.Yes && l.Overlaps(offset, offset+1) })
 			if truth.isLost(p.Name, offset) && !isProved {
 				t.Errorf("%s: want offset %d proved lost by the high watermark %d", p.Name, offset, cut.HighWatermarkCheckpoint)
 				break

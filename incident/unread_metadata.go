@@ -2,11 +2,8 @@ package incident
 
 import "kafsck/incident/model"
 
-// UnreadDir is what a quick run skipped in one copy of the metadata log.
-type UnreadDir = model.UnreadDir
-
 // UnreadMetadata lists the copies of the metadata log that were not read in full. It is empty without Options.Quick.
-func (inc *Incident) UnreadMetadata() (list []UnreadDir) {
+func (inc *Incident) UnreadMetadata() (list []model.UnreadDir) {
 	for _, cl := range inc.Clusters {
 		for _, c := range cl.MetadataCopies {
 			if c.Outlined != nil && len(c.Outlined.Unread) > 0 {

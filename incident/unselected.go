@@ -5,14 +5,15 @@ import (
 	"iter"
 
 	"kafsck/incident/inspect"
+	"kafsck/incident/model"
 )
 
 // UnselectedLogs reads the ends of the partitions that Options.Match leaves out, without comparing their replicas. It is
 // for a caller that writes a file which covers them too.
-func (inc *Incident) UnselectedLogs(ctx context.Context) iter.Seq[*Partition] {
+func (inc *Incident) UnselectedLogs(ctx context.Context) iter.Seq[*model.Partition] {
 	selects := inc.opt.Match
 	if selects == nil {
-		return func(func(*Partition) bool) {}
+		return func(func(*model.Partition) bool) {}
 	}
 	all := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt, slots: inc.slots, txns: inc.txns}
 	all.opt.Match = nil

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -64,9 +65,9 @@ func TestCommitsAreWhatTells(t *testing.T) {
 // recording's clients printed them (unclean-three-replicas/README.md).
 func TestReaders(t *testing.T) {
 	tree := fixture.Tree(t, "unclean-three-replicas")
-	for stage, want := range map[string]incident.GroupLoss{
-		"stage-a": {Group: "billing", Read: 180, Position: 180, Meets: incident.MeetsReset},
-		"stage-b": {Group: "billing", Read: 180, Position: 130, Meets: incident.MeetsNothing},
+	for stage, want := range map[string]model.GroupLoss{
+		"stage-a": {Group: "billing", Read: 180, Position: 180, Meets: model.MeetsReset},
+		"stage-b": {Group: "billing", Read: 180, Position: 130, Meets: model.MeetsNothing},
 	} {
 		l := stories(t, incident.Options{}, below(tree, stage))["orders-0"].Losses[0]
 		if len(l.Groups) != 1 {

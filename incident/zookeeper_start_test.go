@@ -11,6 +11,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
@@ -47,7 +48,7 @@ func nodeStarts(t *testing.T, tree fstest.MapFS, opt incident.Options) (found []
 			found, advice = append(found, string(f.Code)+" "+f.Severity.String()), advice+f.Next
 		}
 	}
-	starts, err := inc.Start(t.Context(), incident.StartOptions{StartOptions: broker.StartOptions{Only: func(*logdir.Partition) bool { return false }}})
+	starts, err := inc.Start(t.Context(), predict.StartOptions{StartOptions: broker.StartOptions{Only: func(*logdir.Partition) bool { return false }}})
 	if err != nil || len(inc.Errors) > 0 {
 		t.Fatal(err, inc.Errors)
 	}

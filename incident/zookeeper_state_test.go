@@ -13,6 +13,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -103,7 +104,7 @@ func TestZooKeeperLayoutsGiveTheSameLeadersAndLosses(t *testing.T) {
 			}
 			lost, cited := int64(0), false
 			for _, l := range orders.Losses {
-				if l.Cause == incident.CauseUnclean && l.Committed == commitment.Yes {
+				if l.Cause == model.CauseUnclean && l.Committed == commitment.Yes {
 					lost += *l.Records
 				}
 				cited = cited || slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return path.Base(e.Source) == "log.f9, zxid 0xfa" })

@@ -2,17 +2,19 @@
 // be written, from which bytes, and why. Nothing here writes: package repair/apply carries out a plan
 // and verifies the result independently.
 //
-//   - [Build] plans the actions that fix the findings of an incident, replica by replica.
-//   - [Salvage] assembles one new log for each partition from all of its copies.
-//   - [Carve] recovers logs from raw bytes, such as a disk image.
-//   - [PlanEpochs] regenerates one leader-epoch-checkpoint.
-//   - [PlanAdoption] gives the logs of a deleted topic to its successor.
-//   - [PlanMetadata] rebuilds lost cluster metadata from the partitions.
+// [Build] plans each partition directory, then the files of the log directories, and lists the findings that it cannot
+// repair. [PlanEpochs] regenerates one leader-epoch-checkpoint. Batches are copied whole and unchanged or not at all. An
+// action that drops records, or rests on a choice, runs only once it is confirmed.
 //
-// Batches are copied whole and unchanged or not at all. An action that drops records, or rests on a
-// choice, runs only after [Plan.Confirm]. [Plan.Encode] and [Decode] store and load a plan.
+// The clean shutdown marker covers a whole log directory. Without it, a start truncates every log at the first
+// damaged batch above its recovery point. If that would cost another partition records, the plan keeps the marker
+// and rebuilds the changed indexes and snapshots itself. It then removes only the broker epoch from the marker
+// (Kafka 3.7 and later), so that the controller treats the shutdown as unclean (KIP-966).
 //
-// The types are aliases. Most have their fields and methods in [kafsck/repair/plan], which
-// "go doc kafsck/repair/plan Plan" shows. The planners are beside it, in the order above:
-// actions, salvage, carve, epochfile, adopt and rebuild. Package assemble has what they share.
+// A missing time index is always rebuilt, because Kafka would create an empty one and base retention on the file's
+// time.
+//
+// A voter whose metadata is restored keeps its own quorum-state. If it has lost that file and is not the only
+// voter, it starts in a new epoch, so that it cannot vote twice. In a dynamic quorum it gets back the directory.id
+// by which the quorum knows it.
 package repair

@@ -1,18 +1,173 @@
 package repair
 
 import (
-	"kafsck/repair/actions"
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident/model"
+	"kafsck/internal/base/lists"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/formats/restorecall"
+	"kafsck/repair/assemble"
+	"kafsck/repair/logedit"
 	"kafsck/repair/plan"
+	"kafsck/replica"
 )
 
-// Leaders gives a plan the batches of the running leaders. It is defined as [kafsck/repair/actions.Leaders].
-type Leaders = actions.Leaders
+// This file gets the batches that a log lacks from its running leader, so that the broker need not fetch all of it again.
 
-// Unpatched is a log that those batches cannot repair. It is defined as [kafsck/repair/plan.Unpatched].
-type Unpatched = plan.Unpatched
+// Leaders gives a plan the batches of the leaders that the cluster has named.
+type Leaders struct {
+	// Fetch adds a file with some batches to Files, if its ending is complete. Apply needs those files too.
+	Fetch func(ctx context.Context, file string, q restorecall.BatchQuestion) restorecall.Ending
+	Files rofs.FS
+	// Failed has the partitions whose patch could not be applied, each with the reason. They get none again.
+	Failed map[string]string
+	// IsLastTry makes a change of leader count as a failed fetch, and not as ErrLeaderChanged.
+	IsLastTry bool
+	// LeftToStart, unless nil, is called for each finding about the end of a patched log.
+	LeftToStart func(f *finding.Finding)
+}
 
-// LeaderDamaged is the cause after which fetching the entire log would not help either.
-const LeaderDamaged = plan.LeaderDamaged
+// ErrLeaderChanged means that the comparison of a log with its leader is outdated.
+var ErrLeaderChanged = errors.New("a leader has changed since the cluster was asked")
 
-// ErrLeaderChanged is the error of Build if there was an election since the cluster was asked.
-var ErrLeaderChanged = actions.ErrLeaderChanged
+// A patch is fetched while the broker is down, and written twice. So it may have half of the log at most, unless it is small.
+const smallPatch = 16 << 20
+
+// patchFromLeader plans the action that gives a log its old batches back. It reports whether the log needs no other action on its
+// segments, because it has that one, or because its leader is damaged too.
+func (w *dirPlanner) patchFromLeader() bool {
+	if !w.mayAskLeader() {
+		return false
+	}
+	unpatched := w.tryLeader()
+	if unpatched == nil || w.Err() != nil {
+		return true
+	}
+	unpatched.Partition = w.p.Name
+	unpatched.Leader = w.p.Asked.State.Leader
+	w.Plan.Unpatched = append(w.Plan.Unpatched, *unpatched)
+	if w.isLeftAlone = unpatched.Cause == plan.LeaderDamaged; w.isLeftAlone {
+		refuse(w.findingsByDir[w.dir], "the log stays as it is until an intact replica leads")
+	}
+	return w.isLeftAlone
+}
+
+// mayAskLeader reports whether the log is a stopped replica that another broker leads, and that its start would not heal.
+func (w *dirPlanner) mayAskLeader() bool {
+	a := w.p.Asked
+	if w.Leaders == nil || a == nil || w.t.Partition != nil {
+		return false
+	}
+	isCompared := a.Outcome == model.AskedFollows || a.Outcome == model.AskedTruncates
+	isOwnLog := w.copy.State == replica.Live && len(w.log.Segments) > 0 && !w.swapping()
+	return isCompared && isOwnLog && !w.copy.Broker.Is(a.State.Leader) && w.copy.AtStart >= model.KeepsHole
+}
+
+// tryLeader adds the patch, or says why there is none.
+func (w *dirPlanner) tryLeader() *plan.Unpatched {
+	if failure, hasFailed := w.Leaders.Failed[w.p.Name]; hasFailed {
+		return &plan.Unpatched{Cause: plan.NotApplied, Failure: failure}
+	}
+	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: w.copy, Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
+	in.RestoresOldest = len(w.findingsIn(w.dir, finding.OldestSegmentRemoved)) > 0 && !w.extent.HasRemotePart()
+	r, cause := logedit.NewRestoration(in)
+	// With the marker of a clean shutdown, the controller would take a short log for complete.
+	if cause == "" && w.t.Dir.CleanShutdown && (r.LeavesEnd || w.facts.isShort || len(w.endFindings(r)) > 0) {
+		cause = plan.DamagedEnd
+	}
+	if cause != "" || w.Err() != nil {
+		return &plan.Unpatched{Cause: cause}
+	}
+	donor, unpatched := w.fetch(r)
+	if donor == nil {
+		return unpatched
+	}
+	edit, cause := r.Fill(donor)
+	if cause == "" && !w.addPatch(r, edit) {
+		cause = plan.NotOnlyMissing
+	}
+	if cause != "" {
+		return &plan.Unpatched{Cause: cause}
+	}
+	return nil
+}
+
+// fetch returns the leader's batches for the holes. The copy is nil if there is a cause against a patch, or if the plan has failed.
+func (w *dirPlanner) fetch(r *logedit.Restoration) (*model.Copy, *plan.Unpatched) {
+	state := w.p.Asked.State
+	q := restorecall.BatchQuestion{Topic: w.p.Topic, Partition: w.p.Number, TopicID: state.TopicID, Leader: state.Leader, LeaderEpoch: state.LeaderEpoch}
+	size := w.log.Bytes
+	if state.Log.Bytes != nil {
+		size = max(size, *state.Log.Bytes)
+	}
+	q.MaxBytes = max(size/2, smallPatch)
+	needed := r.Needed()
+	switch {
+	case lists.Last(needed).To > w.p.Asked.From: // the start truncates some of those offsets
+		return nil, &plan.Unpatched{Cause: plan.OtherBatches}
+	case needed[0].From < state.Log.Start:
+		return nil, &plan.Unpatched{Cause: plan.NotServed, Offset: &needed[0].From}
+	}
+	for _, s := range needed {
+		q.Ranges = append(q.Ranges, restorecall.Range{From: s.From, To: s.To})
+	}
+	ending := w.Leaders.Fetch(w.Ctx, assemble.FetchedFile(w.p.Name), q)
+	if ending.Outcome == restorecall.LeaderChanged && !w.Leaders.IsLastTry {
+		w.Check(ErrLeaderChanged)
+	}
+	if w.Check(w.Ctx.Err()); ending.Outcome != restorecall.Complete {
+		return nil, unpatchedBy(ending)
+	}
+	donor := w.FetchedCopy(w.Leaders.Files, w.p, state.Leader, needed[0].From)
+	if donor == nil {
+		return nil, nil
+	}
+	if hole, found := w.holeInLeader(r, donor.Log); found {
+		return nil, &plan.Unpatched{Cause: plan.LeaderDamaged, Offset: &hole}
+	}
+	return donor, nil
+}
+
+func unpatchedBy(e restorecall.Ending) *plan.Unpatched {
+	switch e.Outcome {
+	case restorecall.Corrupt:
+		return &plan.Unpatched{Cause: plan.LeaderDamaged, Offset: &e.Offset}
+	case restorecall.NotServed:
+		return &plan.Unpatched{Cause: plan.NotServed, Offset: &e.Offset}
+	case restorecall.Denied:
+		return &plan.Unpatched{Cause: plan.NotReadable}
+	case restorecall.OldFormat:
+		return &plan.Unpatched{Cause: plan.OldFormat}
+	case restorecall.TooLarge:
+		return &plan.Unpatched{Cause: plan.TooMuchDamage}
+	case restorecall.LeaderChanged:
+		return &plan.Unpatched{Cause: plan.FetchFailed, Failure: "the leader keeps changing, or does not answer"}
+	}
+	return &plan.Unpatched{Cause: plan.FetchFailed, Failure: e.Failure}
+}
+
+// holeInLeader returns the first needed offset that the leader has skipped, if no cleaner can have removed it.
+func (w *dirPlanner) holeInLeader(r *logedit.Restoration, donor *replica.Log) (offset int64, found bool) {
+	settings := w.p.Asked.State.Settings
+	isDense := settings != nil && settings.CleanupPolicy == "delete" && !r.IsCompacted()
+	if !isDense || donor.Sparse {
+		return 0, false
+	}
+	var sent []replica.Span
+	for b := range w.Blocks(donor, math.MinInt64, math.MaxInt64) {
+		sent = spans.Append(sent, replica.Span{From: b.Base, To: b.Next()})
+	}
+	for _, s := range r.Needed() {
+		gaps := slices.DeleteFunc(spans.Gaps(sent, s.From, s.To), func(gap replica.Span) bool { return w.extent.CleanerExplains(gap.To) })
+		if len(gaps) > 0 {
+			return gaps[0].From, true
+		}
+	}
+	return 0, false
+}

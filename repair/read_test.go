@@ -11,11 +11,13 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/salvage"
 )
 
 // countdown is a context that is cancelled once it has been checked often enough.
@@ -37,7 +39,7 @@ func TestFailedReadYieldsNoPlan(t *testing.T) {
 	const log = " clusterid=c ; topic t-0 id=AAAAAAAAAAAAAAAAAAAABQ ; segment 0\nbatch epoch=1 ; batch ; batch ; batch ; batch ; batch\n"
 	files := rofs.FromFS(logtest.FS(t, "broker 1"+log+"damage batch=1 flip=20\nbroker 2"+log+"damage batch=4 field=baseoffset flip=9\n"))
 	for mode := range 4 {
-		salvage, cancel := mode&1 != 0, mode&2 != 0
+		sv, cancel := mode&1 != 0, mode&2 != 0
 		for n := int64(1); ; n++ {
 			var left atomic.Int64 // reads until the failure, once the partition is judged
 			left.Store(math.MaxInt64)
@@ -51,13 +53,13 @@ func TestFailedReadYieldsNoPlan(t *testing.T) {
 				t.Fatal(err)
 			}
 			inc := incident.Open(c, incident.Options{Files: true, Tell: true, Compare: true})
-			arm := func(*incident.Partition) { left.Store(n) }
+			arm := func(*model.Partition) { left.Store(n) }
 			ctx, want := t.Context(), error(syscall.EIO)
 			if cancel {
 				ctx, want = countdown{ctx, &left}, context.Canceled
 			}
-			if salvage {
-				_, err = repair.Salvage(ctx, inc, repair.SalvageOptions{Seen: arm})
+			if sv {
+				_, err = salvage.Salvage(ctx, inc, salvage.SalvageOptions{Seen: arm})
 			} else {
 				_, err = repair.Build(ctx, inc, repair.BuildOptions{Seen: arm})
 			}
@@ -65,7 +67,7 @@ func TestFailedReadYieldsNoPlan(t *testing.T) {
 				break
 			}
 			if !errors.Is(err, want) {
-				t.Fatalf("salvage %v, step %d: got %v, want %v", salvage, n, err, want)
+				t.Fatalf("salvage %v, step %d: got %v, want %v", sv, n, err, want)
 			}
 		}
 	}

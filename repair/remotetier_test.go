@@ -17,14 +17,17 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/plantest"
 	"kafsck/repair"
+	"kafsck/repair/adopt"
 	"kafsck/repair/plan"
+	"kafsck/repair/rebuild"
 	"kafsck/repair/reinstate"
+	"kafsck/repair/salvage"
 )
 
 // remoteStarts has the log start of each tiered topic of the recording topic-kinds. Epoch 2 begins at offset 90.
 var remoteStarts = map[string]int64{"tiered": 0, "offloaded": 0, "lagging": 0, "aborted": 0, "tiered.trimmed": 52, "tiered.compacted": 0}
 
-var latestRelease = repair.ReinstateOptions{Kafka: broker.Latest, KafkaNamed: true}
+var latestRelease = reinstate.Options{Kafka: broker.Latest, KafkaNamed: true}
 
 // A change returns the new name and content of a file. An empty name removes it.
 type change func(name string, data []byte) (string, []byte)
@@ -75,8 +78,8 @@ func topicKinds(t *testing.T, changes ...change) *plantest.Disks {
 }
 
 // editsOf returns the edits for partition 0 of a topic, by file name without leading zeros.
-func editsOf(p *repair.Plan, topic string) map[string]repair.Edit {
-	edits := map[string]repair.Edit{}
+func editsOf(p *plan.Plan, topic string) map[string]plan.Edit {
+	edits := map[string]plan.Edit{}
 	for _, a := range p.Actions {
 		for _, e := range a.Edits {
 			if a.Partition == topic+"-0" && e.Op != plan.Keep {
@@ -88,7 +91,7 @@ func editsOf(p *repair.Plan, topic string) map[string]repair.Edit {
 }
 
 // wantRemoteParts checks the files of new logs on which Kafka's remote log manager depends.
-func wantRemoteParts(t *testing.T, p *repair.Plan) {
+func wantRemoteParts(t *testing.T, p *plan.Plan) {
 	t.Helper()
 	for topic, start := range remoteStarts {
 		edits := editsOf(p, topic)
@@ -112,15 +115,15 @@ func wantRemoteParts(t *testing.T, p *repair.Plan) {
 
 func wantRefusal(t *testing.T, err error, cause string) {
 	t.Helper()
-	if _, isRefused := errors.AsType[*repair.Refused](err); !isRefused || !strings.Contains(err.Error(), cause) {
+	if _, isRefused := errors.AsType[*reinstate.Refused](err); !isRefused || !strings.Contains(err.Error(), cause) {
 		t.Errorf("got %v, want a refusal with %q", err, cause)
 	}
 }
 
 func TestSalvageKeepsRemoteTier(t *testing.T) {
 	t.Parallel()
-	salvage := func(changes ...change) (*repair.Plan, error) {
-		return repair.Salvage(t.Context(), topicKinds(t, changes...).Open(t), repair.SalvageOptions{})
+	salvage := func(changes ...change) (*plan.Plan, error) {
+		return salvage.Salvage(t.Context(), topicKinds(t, changes...).Open(t), salvage.SalvageOptions{})
 	}
 	for name, changes := range map[string][]change{
 		"intact":                    nil,
@@ -152,9 +155,9 @@ func TestSalvageKeepsRemoteTier(t *testing.T) {
 
 func TestRebuildKeepsRemoteTier(t *testing.T) {
 	t.Parallel()
-	rebuild := func(changes ...change) (*repair.Plan, error) {
+	rebuild := func(changes ...change) (*plan.Plan, error) {
 		inc := topicKinds(t, append([]change{noMetadata}, changes...)...).Open(t)
-		return repair.PlanMetadata(t.Context(), inc, []repair.Controller{{ID: 1}}, latestRelease)
+		return rebuild.Plan(t.Context(), inc, []plan.Controller{{ID: 1}}, latestRelease)
 	}
 	for name, changes := range map[string][]change{
 		"live":                  nil,
@@ -169,7 +172,7 @@ func TestRebuildKeepsRemoteTier(t *testing.T) {
 			}
 			for _, topic := range p.Rebuilt.Topics {
 				has := func(name, value string) bool {
-					return slices.Contains(topic.Settings, repair.Setting{Name: name, Value: value})
+					return slices.Contains(topic.Settings, plan.Setting{Name: name, Value: value})
 				}
 				_, want := remoteStarts[topic.Name]
 				if got := has("remote.storage.enable", "true") && has("cleanup.policy", "delete") && has("retention.ms", "-1"); got != want {
@@ -206,16 +209,16 @@ func TestExpiryOfRemoteSegments(t *testing.T) {
 
 func TestAdoptionRefusesRemoteTier(t *testing.T) {
 	t.Parallel()
-	adopt := func(inc *incident.Incident, topic string) error {
-		_, err := repair.PlanAdoption(t.Context(), inc, []repair.AdoptRequest{{Topic: topic}}, latestRelease)
+	planAdoption := func(inc *incident.Incident, topic string) error {
+		_, err := adopt.Plan(t.Context(), inc, []adopt.Request{{Topic: topic}}, latestRelease)
 		return err
 	}
 	for _, list := range []change{removed(""), removed("__remote_log_metadata-0/0*")} {
 		inc := topicKinds(t, noMetadata, noLines, list, strays).Open(t)
 		for topic := range remoteStarts {
-			wantRefusal(t, adopt(inc, topic), "is tiered")
+			wantRefusal(t, planAdoption(inc, topic), "is tiered")
 		}
-		if err := adopt(inc, "trimmed"); !errors.As(err, new(*repair.NotReady)) {
+		if err := planAdoption(inc, "trimmed"); !errors.As(err, new(*adopt.NotReady)) {
 			t.Errorf("a plain topic on the same broker gives %v, want the steps that create it again", err)
 		}
 	}
@@ -255,13 +258,13 @@ func TestRebuildOverrulesSettingsFromBeforeTheTier(t *testing.T) {
 		return name, data[:strings.Index(string(data), "preallocated")] // the last topic that was created
 	})
 	inc := topicKinds(t, outdated).Open(t)
-	p, err := repair.PlanMetadata(t.Context(), inc, []repair.Controller{{ID: 1}}, latestRelease)
+	p, err := rebuild.Plan(t.Context(), inc, []plan.Controller{{ID: 1}}, latestRelease)
 	if err != nil {
 		t.Fatal(err)
 	}
-	topic := p.Rebuilt.Topics[slices.IndexFunc(p.Rebuilt.Topics, func(x repair.RebuiltTopic) bool { return x.Name == "tiered.compacted" })]
+	topic := p.Rebuilt.Topics[slices.IndexFunc(p.Rebuilt.Topics, func(x plan.RebuiltTopic) bool { return x.Name == "tiered.compacted" })]
 	for name, value := range map[string]string{"remote.storage.enable": "true", "cleanup.policy": "delete", "retention.ms": "-1", "internal.segment.bytes": "2048"} {
-		if !slices.Contains(topic.Settings, repair.Setting{Name: name, Value: value}) {
+		if !slices.Contains(topic.Settings, plan.Setting{Name: name, Value: value}) {
 			t.Errorf("the settings are %v, want %s=%s", topic.Settings, name, value)
 		}
 	}

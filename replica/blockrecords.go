@@ -8,16 +8,17 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
 // RecordsOf yields the records of a block. Each record is valid only until the next iteration. Keys and values are
 // hashed if [Log.RecordsHashed] is true, except in control records. A failed read is a *segment.ReadError.
-func (l *Log) RecordsOf(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
+func (l *Log) RecordsOf(b *block.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	return l.recordsOf(b, d, l.hashRecords && !b.Control())
 }
 
-func (l *Log) recordsOf(b *Block, d *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
+func (l *Log) recordsOf(b *block.Block, d *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
 	if l.collected != nil {
 		return l.storedRecords(b, d, hashed)
 	}
@@ -25,7 +26,7 @@ func (l *Log) recordsOf(b *Block, d *batch.Decompressor, hashed bool) iter.Seq2[
 }
 
 // decodedRecords yields the records from the bytes of a block.
-func (l *Log) decodedRecords(b *Block, d *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
+func (l *Log) decodedRecords(b *block.Block, d *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
 	records := l.batchRecords(b, d)
 	if b.Legacy {
 		records = l.messages(b, d)
@@ -43,7 +44,7 @@ func (l *Log) decodedRecords(b *Block, d *batch.Decompressor, hashed bool) iter.
 }
 
 // EachTimestamp calls use for each record of a block. It fails as RecordsOf does, but hashes nothing.
-func (l *Log) EachTimestamp(b *Block, d *batch.Decompressor, use func(offset, ms int64)) error {
+func (l *Log) EachTimestamp(b *block.Block, d *batch.Decompressor, use func(offset, ms int64)) error {
 	for r, err := range l.recordsOf(b, d, false) {
 		if err != nil {
 			return err
@@ -54,7 +55,7 @@ func (l *Log) EachTimestamp(b *Block, d *batch.Decompressor, use func(offset, ms
 }
 
 // RedactedRecords yields the records of an internal topic as a bundle stored them, with sensitive fields removed.
-func (l *Log) RedactedRecords(b *Block) iter.Seq2[batch.Record, error] {
+func (l *Log) RedactedRecords(b *block.Block) iter.Seq2[batch.Record, error] {
 	return l.storedRecords(b, nil, false)
 }
 
@@ -101,7 +102,7 @@ func (h *hashes) replace(r *batch.Record, key, value, headers int64) {
 	}
 }
 
-func (l *Log) storedRecords(b *Block, decompressor *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
+func (l *Log) storedRecords(b *block.Block, decompressor *batch.Decompressor, hashed bool) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
 		d, stored, err := l.findStored(b, bundle.HasRecords)
 		if err != nil {
@@ -134,7 +135,7 @@ func (l *Log) storedRecords(b *Block, decompressor *batch.Decompressor, hashed b
 }
 
 // recordsInRaw decodes a batch of a bundle. One that is too large counts as one whose hashes the bundle lacks.
-func (l *Log) recordsInRaw(b *Block, d *batch.Decompressor, hashed bool, yield func(batch.Record, error) bool) {
+func (l *Log) recordsInRaw(b *block.Block, d *batch.Decompressor, hashed bool, yield func(batch.Record, error) bool) {
 	if d == nil {
 		d = batch.NewDecompressor(batch.DefaultLimit)
 	}
@@ -148,7 +149,7 @@ func (l *Log) recordsInRaw(b *Block, d *batch.Decompressor, hashed bool, yield f
 
 var batchBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-func (l *Log) batchRecords(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
+func (l *Log) batchRecords(b *block.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
 		buf := batchBuffers.Get().(*[]byte)
 		defer batchBuffers.Put(buf)
@@ -167,7 +168,7 @@ func (l *Log) batchRecords(b *Block, d *batch.Decompressor) iter.Seq2[batch.Reco
 
 // messages yields the records of a message of format 0 or 1. A compressed message may end in the middle of its
 // last inner message. Brokers accept that, so it is not an error.
-func (l *Log) messages(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
+func (l *Log) messages(b *block.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
 		raw, err := l.ReadBlock(b, nil)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"kafsck/internal/base/threshold"
+	"kafsck/replica/block"
 	"kafsck/replica/blocktable"
 	"kafsck/replica/walk"
 )
@@ -17,13 +18,13 @@ var worthKeeping = threshold.Of(1024, 2)
 // The newest blocks come from a table that the pass built. Older blocks are read from the segments again, and a
 // long range of them is cached for the next call.
 // After a quick read, this includes the blocks in Unread: see [Log.NeedsFullRead].
-func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
+func (l *Log) Blocks(from, to int64) iter.Seq2[block.Block, error] {
 	if l.collected != nil {
 		return l.collectedBlocks(from, to, nil)
 	}
-	return func(yield func(Block, error) bool) {
+	return func(yield func(block.Block, error) bool) {
 		stopped := false
-		each := func(b *Block) bool {
+		each := func(b *block.Block) bool {
 			if b.Base >= to && uint64(b.Base-to) >= l.stepBack {
 				return false
 			}
@@ -37,7 +38,7 @@ func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
 			err = l.readBlocks(from, each)
 		}
 		if err != nil && !stopped {
-			yield(Block{}, err)
+			yield(block.Block{}, err)
 		}
 	}
 }
@@ -55,7 +56,7 @@ func (l *Log) tableOf(from, to int64) *blocktable.Table {
 
 // readBlocks reads blocks from the segments until yield returns false. It starts early enough to include the block
 // that has the offset from.
-func (l *Log) readBlocks(from int64, yield func(*Block) bool) error {
+func (l *Log) readBlocks(from int64, yield func(*block.Block) bool) error {
 	w, start, covered := l.newWalker(), walk.SegmentStart(0), int64(math.MinInt64)
 	if x := l.Fingerprint.before(from, l.Ascending); x != nil {
 		start, covered = walk.Start{Segment: x.segment, Position: x.position, Offset: x.prevNext, Epoch: x.prevEpoch}, x.prevNext
@@ -68,7 +69,7 @@ func (l *Log) readBlocks(from int64, yield func(*Block) bool) error {
 		return w.Run(start, yield)
 	}
 	kept, count := blocktable.NewBuilder(covered, blocktable.SpillToDisk), 0
-	err := w.Run(start, func(b *Block) bool {
+	err := w.Run(start, func(b *block.Block) bool {
 		kept.Add(b)
 		count++
 		if !yield(b) {

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/threshold"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/anomaly"
 	"kafsck/replica/producers"
 )
 
@@ -143,7 +144,7 @@ func (c *Collector) wanted(l *Log) (d detailSpans) {
 		add(bundle.Batches, f.reach(offset, -batches, end), f.reach(offset, batches, end))
 	}
 	// A checksum over a range of offsets is useless if the offsets are out of order, so store every header then.
-	unordered := !l.Ascending || l.Anomalies.Counts[HeaderImpossible] > 0
+	unordered := !l.Ascending || l.Anomalies.Counts[anomaly.HeaderImpossible] > 0
 	if unordered || l.Batches <= headerCount || len(l.Unread) > 0 {
 		add(bundle.Batches, everything.From, everything.To)
 	}
@@ -167,7 +168,7 @@ func (c *Collector) wanted(l *Log) (d detailSpans) {
 		mark(r.Base, 3+shortRun)
 	}
 	for _, a := range l.Anomalies.Kept {
-		if a.From >= 0 && a.File == nil && (a.Kind != Gap || l.Anomalies.Counts[Gap] < markedEpochs) {
+		if a.From >= 0 && a.File == nil && (a.Kind != anomaly.Gap || l.Anomalies.Counts[anomaly.Gap] < markedEpochs) {
 			mark(a.From, 3)
 			mark(a.To, 3)
 		}

@@ -1,20 +1,24 @@
 package replica
 
-import "iter"
+import (
+	"iter"
+
+	"kafsck/replica/block"
+)
 
 // Cursor steps through blocks one at a time, so that a caller can walk two logs side by side. The caller must call
 // Stop when it is done.
 type Cursor struct {
-	Block Block // the next block, if OK
+	Block block.Block // the next block, if OK
 	OK    bool
 	Err   error // the failed read that stopped the cursor
 
-	next func() (Block, error, bool)
+	next func() (block.Block, error, bool)
 	stop func()
 }
 
 // NewCursor returns a cursor at the first block of seq.
-func NewCursor(seq iter.Seq2[Block, error]) *Cursor {
+func NewCursor(seq iter.Seq2[block.Block, error]) *Cursor {
 	next, stop := iter.Pull2(seq)
 	c := &Cursor{next: next, stop: stop}
 	c.Advance()

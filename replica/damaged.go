@@ -6,11 +6,14 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
+	"kafsck/replica/anomaly"
 )
 
 // DamagedBytes returns the anomalies about bytes that are there, but fail their CRC or are no batch.
-func (l *Log) DamagedBytes() []Anomaly {
-	return lists.Filter(l.Anomalies.Kept, func(a Anomaly) bool { return a.Kind == BadChecksum || a.Kind == JunkBytes || a.Kind == ZeroHole })
+func (l *Log) DamagedBytes() []anomaly.Anomaly {
+	return lists.Filter(l.Anomalies.Kept, func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.BadChecksum || a.Kind == anomaly.JunkBytes || a.Kind == anomaly.ZeroHole
+	})
 }
 
 // DamagedOffsets returns the offsets of DamagedBytes above the log start. It has only the damage that Anomalies has kept.

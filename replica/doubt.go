@@ -1,11 +1,15 @@
 package replica
 
-import "context"
+import (
+	"context"
+
+	"kafsck/replica/headers"
+)
 
 // Doubt reads the log again and applies the given leader epoch corrections, which the caller has derived from
 // evidence outside this log. Each corrected batch gets the flaw SuspectEpoch. The corrections replace those of an
 // earlier call.
-func (l *Log) Doubt(ctx context.Context, doubts []Doubt) error {
+func (l *Log) Doubt(ctx context.Context, doubts []headers.Doubt) error {
 	l.doubts = doubts
 	if l.collected != nil {
 		return l.applyDoubts()

@@ -10,7 +10,9 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
+	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // This file translates between this package's types and those of the bundle format.
@@ -65,7 +67,7 @@ func (l *Log) takeFacts(x *bundle.Log) (err error) {
 	if len(l.Segments) == 0 && x.Batches+int64(len(x.Epochs)) != 0 || x.Batches < 0 {
 		return errInconsistent
 	}
-	l.LogEndOffset, l.first, l.stepBack, l.Ascending = x.End, Block{Base: x.FirstBatch[0], Last: x.FirstBatch[1]}, x.StepBack, x.StepBack == 0
+	l.LogEndOffset, l.first, l.stepBack, l.Ascending = x.End, block.Block{Base: x.FirstBatch[0], Last: x.FirstBatch[1]}, x.StepBack, x.StepBack == 0
 	l.Sparse, l.HasLegacy, l.segmentTimes, l.MaxTimestamp = x.Sparse, x.Legacy, x.SegmentTimes, slices.Max(append([]int64{-1}, x.SegmentTimes...))
 	l.Batches, l.Records, l.Bytes, l.BytesVerified = x.Batches, x.Records, x.Bytes, x.BytesVerified
 	l.noteProducer(x.NextProducerID - 1)
@@ -90,7 +92,7 @@ func (l *Log) takeFacts(x *bundle.Log) (err error) {
 	if l.recentFrom = t.RecentFrom; !l.opt.Transactions {
 		return nil
 	}
-	l.Txns = &TransactionTally{Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
+	l.Txns = &transactions.Tally{Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
 		Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
 		FirstUnknown: t.FirstUnknown, FirstUnreplicated: t.Unreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs}
 	in := l.Partition.Collected.LogDir.Bundle
@@ -114,10 +116,10 @@ func (l *Log) takeAnomalies(x *bundle.Log) error {
 			return errInconsistent
 		}
 		// A bundle has the results of all checks. Keep only those that the options ask for.
-		kind := AnomalyKind(a.Kind)
-		besideLog := a.File != "" || kind == IndexMissing || kind == TimeIndexMissing || kind == TxnIndexMismatch || kind == TxnIndexBehind || kind == TxnDataWithoutMarker
-		if (l.opt.Files || !besideLog) && (l.opt.NowMs > 0 || kind != FutureTimestamp) {
-			l.Anomalies.Add(Anomaly{Kind: kind, Segment: a.Segment, File: files[a.File], Position: a.Position, Length: a.Length, From: a.From, To: a.To,
+		kind := anomaly.Kind(a.Kind)
+		besideLog := a.File != "" || kind == anomaly.IndexMissing || kind == anomaly.TimeIndexMissing || kind == anomaly.TxnIndexMismatch || kind == anomaly.TxnIndexBehind || kind == anomaly.TxnDataWithoutMarker
+		if (l.opt.Files || !besideLog) && (l.opt.NowMs > 0 || kind != anomaly.FutureTimestamp) {
+			l.Anomalies.Add(anomaly.Anomaly{Kind: kind, Segment: a.Segment, File: files[a.File], Position: a.Position, Length: a.Length, From: a.From, To: a.To,
 				Epoch: a.Epoch, Want: a.Want, Got: a.Got, Detail: a.Detail})
 		}
 	}
@@ -128,12 +130,12 @@ func (l *Log) takeAnomalies(x *bundle.Log) error {
 }
 
 var flawFlags = [...]struct {
-	flaw Flaw
+	flaw block.Flaw
 	flag int64
-}{{BadCRC, bundle.BadCRC}, {Unreadable, bundle.Unreadable}, {SuspectBase, bundle.SuspectBase}, {SuspectEpoch, bundle.SuspectEpoch}, {Misplaced, bundle.Misplaced}}
+}{{block.BadCRC, bundle.BadCRC}, {block.Unreadable, bundle.Unreadable}, {block.SuspectBase, bundle.SuspectBase}, {block.SuspectEpoch, bundle.SuspectEpoch}, {block.Misplaced, bundle.Misplaced}}
 
 // batchRow converts a block to its row in a bundle. The caller sets the position, as it does after blockOf.
-func (l *Log) batchRow(b *Block) bundle.Batch {
+func (l *Log) batchRow(b *block.Block) bundle.Batch {
 	row := bundle.Batch{Base: b.Base, LastDelta: b.Last - b.Base, Epoch: int64(b.Epoch), CRC: int64(b.CRC), Length: b.Length,
 		Magic: int64(b.Magic), Attributes: int64(b.Attributes), Flags: flag(b.Legacy, bundle.Legacy), RecordCount: int64(b.Records), MaxTimestampMs: b.MaxTimestamp,
 		ProducerID: b.ProducerID, ProducerEpoch: int64(b.ProducerEpoch), BaseSequence: int64(b.BaseSequence),
@@ -142,15 +144,15 @@ func (l *Log) batchRow(b *Block) bundle.Batch {
 	for _, f := range flawFlags {
 		row.Flags |= flag(b.Flaws&f.flaw != 0, f.flag)
 	}
-	if b.Flaws&Unreadable != 0 && !b.Astray() { // the supposed header may be record content, which a bundle must not leak
+	if b.Flaws&block.Unreadable != 0 && !b.Astray() { // the supposed header may be record content, which a bundle must not leak
 		row.RecordCount, row.MaxTimestampMs, row.ProducerID, row.ProducerEpoch, row.BaseSequence = -1, -1, -1, -1, -1
 		row.Attributes, row.BaseError, row.EpochError, row.SpanError = 0, 0, 0, 0
 	}
 	return row
 }
 
-func (l *Log) blockOf(row *bundle.Batch) Block {
-	b := Block{Base: row.Base, Last: row.Base + row.LastDelta, Epoch: int32(row.Epoch), CRC: uint32(row.CRC), Length: row.Length,
+func (l *Log) blockOf(row *bundle.Batch) block.Block {
+	b := block.Block{Base: row.Base, Last: row.Base + row.LastDelta, Epoch: int32(row.Epoch), CRC: uint32(row.CRC), Length: row.Length,
 		Magic: int8(row.Magic), Attributes: batch.Attributes(row.Attributes), Legacy: row.Flags&bundle.Legacy != 0, Records: int32(row.RecordCount),
 		MaxTimestamp: row.MaxTimestampMs, ProducerID: row.ProducerID, ProducerEpoch: int16(row.ProducerEpoch), BaseSequence: int32(row.BaseSequence),
 		WrittenBase: row.Base + row.BaseError, WrittenEpoch: int32(row.Epoch + row.EpochError), Segment: l.segmentOf(row.SegmentBase)}
@@ -168,14 +170,14 @@ func (l *Log) segmentOf(offset int64) int {
 	return max(sort.Search(len(l.Segments), func(i int) bool { return l.Segments[i].BaseOffset > offset })-1, 0)
 }
 
-var transactionStates = []TransactionState{TransactionOpen, TransactionCommitted, TransactionAborted}
+var transactionStates = []transactions.State{transactions.Open, transactions.Committed, transactions.Aborted}
 
 // transactionFlags returns the boolean fields of a transaction, in the order of their bits in a bundle.
-func transactionFlags(t *Transaction) [6]*bool {
+func transactionFlags(t *transactions.Transaction) [6]*bool {
 	return [...]*bool{&t.FromSnapshot, &t.AppendTime, &t.Damaged, &t.Gap, &t.FromIndex, &t.Mixed}
 }
 
-func saveTransactions(w *bundle.Writer, list []Transaction) bundle.Ref {
+func saveTransactions(w *bundle.Writer, list []transactions.Transaction) bundle.Ref {
 	if len(list) == 0 {
 		return 0
 	}
@@ -193,7 +195,7 @@ func saveTransactions(w *bundle.Writer, list []Transaction) bundle.Ref {
 	return w.Add("transactions", bundle.EncodeTable(rows))
 }
 
-func (l *Log) loadTransactions(in *bundle.Bundle, ref bundle.Ref) (list []Transaction, err error) {
+func (l *Log) loadTransactions(in *bundle.Bundle, ref bundle.Ref) (list []transactions.Transaction, err error) {
 	rows, _, err := bundle.ReadTable[bundle.Transaction](in, ref)
 	list = slices.Grow(list, len(rows))
 	for _, r := range rows {
@@ -206,7 +208,7 @@ func (l *Log) loadTransactions(in *bundle.Bundle, ref bundle.Ref) (list []Transa
 		if r.State < 0 || r.State >= int64(len(transactionStates)) || r.Segment < -1 || r.Segment >= int64(len(l.Segments)) {
 			return nil, errInconsistent
 		}
-		t := Transaction{ProducerID: r.ProducerID, ProducerEpoch: int16(r.ProducerEpoch), FirstEpoch: int16(r.FirstEpoch), MarkerEpoch: int16(r.MarkerEpoch),
+		t := transactions.Transaction{ProducerID: r.ProducerID, ProducerEpoch: int16(r.ProducerEpoch), FirstEpoch: int16(r.FirstEpoch), MarkerEpoch: int16(r.MarkerEpoch),
 			State: transactionStates[r.State], First: r.First, Last: r.Last, Marker: r.Marker,
 			CoordinatorEpoch: int32(r.CoordinatorEpoch), CoordinatorBefore: int32(r.CoordinatorBefore),
 			FirstMs: r.FirstMs, LastMs: r.LastMs, MarkerMs: r.MarkerMs, BeforeMs: r.BeforeMs, AfterMs: r.AfterMs,

@@ -6,6 +6,8 @@ import (
 
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // EstimatedBlocks is like Blocks, but yields Summary blocks where a bundle has no batch headers. Their offsets, leader
@@ -15,12 +17,12 @@ import (
 //	MaxTimestamp  that of the next batch with a header, or -1 if that batch has another epoch
 //	Position      the end of the previous block of the segment, if one was yielded
 //	Length        from the average size of an offset
-func (l *Log) EstimatedBlocks(from, to int64) iter.Seq2[Block, error] {
+func (l *Log) EstimatedBlocks(from, to int64) iter.Seq2[block.Block, error] {
 	if l.collected == nil {
 		return l.Blocks(from, to)
 	}
-	return func(yield func(Block, error) bool) {
-		var previous Block
+	return func(yield func(block.Block, error) bool) {
+		var previous block.Block
 		for b, err := range l.collectedBlocks(from, to, l.estimateStretch) {
 			if !b.Summary {
 				previous = b
@@ -35,20 +37,20 @@ func (l *Log) EstimatedBlocks(from, to int64) iter.Seq2[Block, error] {
 }
 
 // estimateStretch is the summarizer of EstimatedBlocks.
-func (l *Log) estimateStretch(index int, in Span, each func(*Block) bool) bool {
+func (l *Log) estimateStretch(index int, in Span, each func(*block.Block) bool) bool {
 	s := &l.collected.stretches[index]
 	if s.Flawed != 0 {
 		return false
 	}
 	present := []Span{{s.From, s.To}}
 	for _, a := range l.Anomalies.Kept {
-		if a.Kind == Gap || a.Kind == SegmentGap {
+		if a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap {
 			present = spans.Remove(present, a.From, a.To)
 		}
 	}
 	density := l.density(s, present)
 	next := l.firstHeaderAfter(index)
-	complete := func(b *Block) bool {
+	complete := func(b *block.Block) bool {
 		if density < 1 {
 			b.Records = int32(min(math.Round(density*float64(b.Next()-b.Base)), math.MaxInt32))
 		}
@@ -85,7 +87,7 @@ func (l *Log) density(s *bundle.Stretch, present []Span) float64 {
 }
 
 // firstHeaderAfter returns the first intact batch after a stretch whose header the bundle has, or nil.
-func (l *Log) firstHeaderAfter(index int) *Block {
+func (l *Log) firstHeaderAfter(index int) *block.Block {
 	for _, s := range l.collected.stretches[index+1:] {
 		if s.Detail == bundle.Summary {
 			continue

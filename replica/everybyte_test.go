@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
@@ -134,7 +135,7 @@ func TestEveryByteIsNamed(t *testing.T) {
 				damaged[at] = log[at] ^ 1<<bit
 				l := readSegment(t, 500, damaged)
 				damaged[at] = log[at]
-				kinds := map[replica.AnomalyKind]bool{}
+				kinds := map[anomaly.Kind]bool{}
 				for _, a := range l.Anomalies.Kept {
 					if a.Position == starts[i] {
 						kinds[a.Kind] = true
@@ -143,11 +144,11 @@ func TestEveryByteIsNamed(t *testing.T) {
 				named := false
 				switch {
 				case field < 8:
-					named = kinds[replica.BaseOutOfLine] || kinds[replica.BelowSegment] || kinds[replica.Gap] || kinds[replica.Backwards]
+					named = kinds[anomaly.BaseOutOfLine] || kinds[anomaly.BelowSegment] || kinds[anomaly.Gap] || kinds[anomaly.Backwards]
 				case field >= 12 && field < 16:
-					named = kinds[replica.EpochOutOfLine] || edge(i) || (i == 41 || i == 38 || i == 71 || i == 68) && len(l.Anomalies.Kept) == 1
+					named = kinds[anomaly.EpochOutOfLine] || edge(i) || (i == 41 || i == 38 || i == 71 || i == 68) && len(l.Anomalies.Kept) == 1
 				default:
-					named = kinds[replica.BadChecksum]
+					named = kinds[anomaly.BadChecksum]
 				}
 				if !named {
 					t.Fatalf("batch %d, byte %d, bit %d: %v", i, field, bit, l.Anomalies.Kept)

@@ -17,12 +17,15 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
+	"kafsck/replica/headers"
 	"kafsck/replica/walk"
 )
 
 // facts reads a log, with or without the fast path, and returns all
 // that it found, and the blocks.
-func facts(t *testing.T, src Source, opt Options, noFastPath bool, doubts []Doubt) (*Log, []Block) {
+func facts(t *testing.T, src Source, opt Options, noFastPath bool, doubts []headers.Doubt) (*Log, []block.Block) {
 	t.Helper()
 	opt.KeepBlocks = true
 	l := &Log{Source: src, dense: true, opt: opt, noFastPath: noFastPath, doubts: doubts}
@@ -31,13 +34,13 @@ func facts(t *testing.T, src Source, opt Options, noFastPath bool, doubts []Doub
 		t.Fatal(err)
 	}
 	l.findLogStart()
-	var blocks []Block
-	if err := l.newWalker().Run(walk.SegmentStart(0), func(b *Block) bool { blocks = append(blocks, *b); return true }); err != nil {
+	var blocks []block.Block
+	if err := l.newWalker().Run(walk.SegmentStart(0), func(b *block.Block) bool { blocks = append(blocks, *b); return true }); err != nil {
 		t.Fatal(err)
 	}
 	if l.Ascending {
-		var kept []Block
-		if err := l.newest.Get().Each(math.MinInt64, func(b *Block) bool { kept = append(kept, *b); return true }); err != nil || !slices.Equal(kept, blocks) {
+		var kept []block.Block
+		if err := l.newest.Get().Each(math.MinInt64, func(b *block.Block) bool { kept = append(kept, *b); return true }); err != nil || !slices.Equal(kept, blocks) {
 			t.Errorf("the pass kept %+v (%v), the segments hold %+v", kept, err, blocks)
 		}
 	}
@@ -48,19 +51,19 @@ func facts(t *testing.T, src Source, opt Options, noFastPath bool, doubts []Doub
 // sameBothWays compares the facts that both ways find.
 func sameBothWays(t *testing.T, name string, src Source) {
 	t.Helper()
-	var doubts []Doubt
+	var doubts []headers.Doubt
 	for range 2 {
 		opt, doubt := Options{Files: true, Records: true}, doubts
 		short, shortBlocks := facts(t, src, opt, false, doubt)
 		long, longBlocks := facts(t, src, opt, true, doubt)
 		for _, r := range short.ShortRuns {
-			doubts = append(doubts, Doubt{From: r.Base, To: r.End, Written: r.Epoch, Epoch: max(r.Before, r.After)})
+			doubts = append(doubts, headers.Doubt{From: r.Base, To: r.End, Written: r.Epoch, Epoch: max(r.Before, r.After)})
 		}
 		long.noFastPath = false
 		// A batch that waits for its successor is reported after the watchers have seen it, so
 		// only the order within each kind is the same.
 		for _, l := range []*Log{short, long} {
-			slices.SortStableFunc(l.Anomalies.Kept, func(a, b Anomaly) int { return strings.Compare(string(a.Kind), string(b.Kind)) })
+			slices.SortStableFunc(l.Anomalies.Kept, func(a, b anomaly.Anomaly) int { return strings.Compare(string(a.Kind), string(b.Kind)) })
 		}
 		if !reflect.DeepEqual(short, long) {
 			t.Errorf("%s, doubt %v: facts differ", name, doubt)

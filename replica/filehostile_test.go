@@ -17,7 +17,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
@@ -199,7 +199,7 @@ func TestTooManyProducers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !l.Producers.Overflow || len(l.Producers.All()) != 1<<12 || l.Anomalies.Counts[replica.NotCompared] != 1 || l.Anomalies.Counts[replica.ProducersNotCompared] != 1 || l.Anomalies.Counts[replica.SnapshotContent] != 0 {
+	if !l.Producers.Overflow || len(l.Producers.All()) != 1<<12 || l.Anomalies.Counts[anomaly.NotCompared] != 1 || l.Anomalies.Counts[anomaly.ProducersNotCompared] != 1 || l.Anomalies.Counts[anomaly.SnapshotContent] != 0 {
 		t.Errorf("%d producers, %s", len(l.Producers.All()), kinds(l))
 	}
 }
@@ -234,7 +234,7 @@ func FuzzFiles(f *testing.F) {
 			if a.Segment < 0 || a.Segment >= len(l.Segments) || a.Position < 0 || a.Length < 0 {
 				t.Fatalf("%+v", a)
 			}
-			if a.File == nil && a.Kind != replica.TxnIndexMismatch {
+			if a.File == nil && a.Kind != anomaly.TxnIndexMismatch {
 				t.Fatalf("no file: %+v", a)
 			}
 			if a.File != nil && (a.File.Name != name || a.Position+a.Length > int64(len(data))) {

@@ -8,13 +8,14 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
 // normal are the kinds that files of healthy brokers show.
-var normal = map[AnomalyKind]bool{
-	IndexMissing: true, TimeIndexMissing: true, IndexNotTrimmed: true, IndexStale: true,
-	Gap: true, SegmentGap: true, BelowSegment: true, // compacted logs and files set aside; not about index files
+var normal = map[anomaly.Kind]bool{
+	anomaly.IndexMissing: true, anomaly.TimeIndexMissing: true, anomaly.IndexNotTrimmed: true, anomaly.IndexStale: true,
+	anomaly.Gap: true, anomaly.SegmentGap: true, anomaly.BelowSegment: true, // compacted logs and files set aside; not about index files
 }
 
 // sourcesOf yields the sources of each directory below the stages of a recording.
@@ -47,7 +48,7 @@ func TestFilesOfRecordings(t *testing.T) {
 			}
 			for _, a := range l.Anomalies.Kept {
 				closed := l.watchedLog().Closed(a.Segment)
-				if !normal[a.Kind] || closed && (a.Kind == IndexStale || a.Kind == IndexNotTrimmed) {
+				if !normal[a.Kind] || closed && (a.Kind == anomaly.IndexStale || a.Kind == anomaly.IndexNotTrimmed) {
 					t.Errorf("%s, segment %d: %s: want %s, got %s (%s)", where, l.Segments[a.Segment].BaseOffset, a.Kind, a.Want, a.Got, a.Detail)
 				}
 			}

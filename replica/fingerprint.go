@@ -7,6 +7,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/threshold"
+	"kafsck/replica/block"
 )
 
 // maxWindows limits the memory of a fingerprint. When a log needs more windows, they are made wider.
@@ -38,7 +39,7 @@ type Span struct{ From, To int64 }
 
 // add adds the next block of the log. prevNext and prevEpoch are the end offset and leader epoch of the previous
 // block.
-func (f *Fingerprint) add(b *Block, prevNext int64, prevEpoch int32) {
+func (f *Fingerprint) add(b *block.Block, prevNext int64, prevEpoch int32) {
 	w := f.window(b.Base, Window{segment: b.Segment, position: b.Position, prevNext: prevNext, prevEpoch: prevEpoch})
 	w.Sum += digest(b.Base, b.Last, b.Epoch, b.CRC, b.Length)
 	w.Count++

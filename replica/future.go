@@ -6,6 +6,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 	"kafsck/replica/walk"
 )
 
@@ -38,7 +40,7 @@ func (l *Log) reportFutureTimestamps(nowMs int64) error {
 		if ms <= limit {
 			continue
 		}
-		a := Anomaly{Kind: FutureTimestamp, Segment: i, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1, Got: fmt.Sprint(ms)}
+		a := anomaly.Anomaly{Kind: anomaly.FutureTimestamp, Segment: i, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1, Got: fmt.Sprint(ms)}
 		if read++; read <= maxFuture {
 			if err := l.locateTimestamp(i, ms, limit, &a); err != nil {
 				return err
@@ -51,9 +53,9 @@ func (l *Log) reportFutureTimestamps(nowMs int64) error {
 
 // locateTimestamp completes the anomaly a with the first batch of a segment that has the timestamp ms, and with
 // the number of batches whose timestamp exceeds limit.
-func (l *Log) locateTimestamp(seg int, ms, limit int64, a *Anomaly) error {
+func (l *Log) locateTimestamp(seg int, ms, limit int64, a *anomaly.Anomaly) error {
 	n := 0
-	err := l.newWalker().Run(walk.SegmentStart(seg), func(b *Block) bool {
+	err := l.newWalker().Run(walk.SegmentStart(seg), func(b *block.Block) bool {
 		if b.Segment != seg {
 			return false
 		}

@@ -1,15 +1,19 @@
 package replica
 
-import "math"
+import (
+	"math"
+
+	"kafsck/replica/anomaly"
+)
 
 // IsGap reports whether an anomaly is a range of missing offsets, inside a segment or between two.
-func IsGap(a Anomaly) bool { return a.Kind == Gap || a.Kind == SegmentGap }
+func IsGap(a anomaly.Anomaly) bool { return a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap }
 
 // SetCompactedBelow states that the topic is no longer compacted, and that the cleaner has only worked below an offset.
 // A log that has a gap there becomes Sparse.
 func (l *Log) SetCompactedBelow(offset int64) {
 	l.compactedBelow = offset
-	l.Sparse = l.Sparse || l.Anomalies.Any(func(a Anomaly) bool { return IsGap(a) && a.From < offset })
+	l.Sparse = l.Sparse || l.Anomalies.Any(func(a anomaly.Anomaly) bool { return IsGap(a) && a.From < offset })
 }
 
 // SetDenseFrom states that no gap below an offset means missing records. Package incident does so for each log, from what
@@ -26,7 +30,7 @@ func (l *Log) DenseFrom() int64 {
 }
 
 // IsUnexplainedGap reports whether an anomaly is a gap that reaches above DenseFrom.
-func (l *Log) IsUnexplainedGap(a Anomaly) bool { return IsGap(a) && a.To > l.DenseFrom() }
+func (l *Log) IsUnexplainedGap(a anomaly.Anomaly) bool { return IsGap(a) && a.To > l.DenseFrom() }
 
 // comparesByRecord reports whether the cleaner may have made two replicas differ at an offset.
 func (l *Log) comparesByRecord(offset int64) bool { return l.byRecord || offset < l.compactedBelow }

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
+	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 	"kafsck/replica/readfile"
 	"kafsck/replica/watch"
@@ -53,16 +54,16 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 	if empty {
 		detail = "the segment is empty, and a broker creates this file only when it needs it"
 	}
-	report := func(kind AnomalyKind, f *logdir.File, position int64, want, got string) {
-		l.Anomalies.Add(Anomaly{Kind: kind, Segment: i, File: f, Position: position, From: -1, To: -1, Epoch: -1, Want: want, Got: got, Detail: detail})
+	report := func(kind anomaly.Kind, f *logdir.File, position int64, want, got string) {
+		l.Anomalies.Add(anomaly.Anomaly{Kind: kind, Segment: i, File: f, Position: position, From: -1, To: -1, Epoch: -1, Want: want, Got: got, Detail: detail})
 	}
 	for _, x := range []struct {
 		file            *logdir.File
 		width           int64
-		missing, zeroed AnomalyKind
+		missing, zeroed anomaly.Kind
 	}{
-		{s.Index, segment.IndexEntrySize, IndexMissing, IndexFullOfZeros},
-		{s.TimeIndex, segment.TimeEntrySize, TimeIndexMissing, TimeIndexFullOfZeros},
+		{s.Index, segment.IndexEntrySize, anomaly.IndexMissing, anomaly.IndexFullOfZeros},
+		{s.TimeIndex, segment.TimeEntrySize, anomaly.TimeIndexMissing, anomaly.TimeIndexFullOfZeros},
 	} {
 		f := x.file
 		if f == nil {
@@ -72,7 +73,7 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 			continue
 		}
 		if f.Size == 0 && empty && f.Kind == logdir.KindIndex && i == len(l.Segments)-1 && i > 0 {
-			report(ZeroCapacityIndex, f, 0, "a preallocated file, or none", "0 bytes")
+			report(anomaly.ZeroCapacityIndex, f, 0, "a preallocated file, or none", "0 bytes")
 			continue
 		}
 		if f.Size <= 0 {
@@ -83,14 +84,14 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 			return err
 		}
 		if shape.Remainder > 0 {
-			report(IndexMisaligned, f, f.Size-shape.Remainder, fmt.Sprintf("a multiple of %d", x.width), humanize.Comma(f.Size)+" bytes")
+			report(anomaly.IndexMisaligned, f, f.Size-shape.Remainder, fmt.Sprintf("a multiple of %d", x.width), humanize.Comma(f.Size)+" bytes")
 		}
 		switch {
 		case shape.ZeroEntries == 0 || shape.Entries == 0 && shape.ZeroEntries == 1:
 		case shape.Entries == 0 && !empty && l.watchedLog().Closed(i) && f.Kind == logdir.KindTimeIndex:
 			report(x.zeroed, f, 0, "", fmt.Sprintf("%d zero bytes", f.Size))
 		default:
-			report(IndexNotTrimmed, f, shape.Entries*x.width, "", fmt.Sprintf("%d zero bytes after %d entries", f.Size-shape.Entries*x.width, shape.Entries))
+			report(anomaly.IndexNotTrimmed, f, shape.Entries*x.width, "", fmt.Sprintf("%d zero bytes after %d entries", f.Size-shape.Entries*x.width, shape.Entries))
 		}
 	}
 	return l.glanceAtSnapshot(i, s.Snapshot)
@@ -113,7 +114,7 @@ func (l *Log) glanceAtSnapshot(i int, f *logdir.File) error {
 	if p.Problem != nil && p.Problem.Limit() {
 		l.skip(f.Path, watch.SnapshotTooLarge(p.Problem))
 	} else if p.Problem != nil {
-		l.Anomalies.Add(Anomaly{Kind: SnapshotMalformed, Segment: i, File: f, Position: p.Problem.Position, From: -1, To: -1, Epoch: -1,
+		l.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.SnapshotMalformed, Segment: i, File: f, Position: p.Problem.Position, From: -1, To: -1, Epoch: -1,
 			Want: p.Problem.Want, Got: p.Problem.Got, Detail: p.Problem.Kind})
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // TestLegacyRecordsOfRecordings: message formats 0 and 1 as brokers 0.9.0.1 to 2.8.2 wrote,
@@ -29,7 +30,7 @@ func TestLegacyRecordsOfRecordings(t *testing.T) {
 		}
 		for stage := range stages {
 			for _, a := range recordAnomalies(t, below(tree, stage)) {
-				if name != "old-formats" || a.Kind != replica.LZ4LegacyChecksum {
+				if name != "old-formats" || a.Kind != anomaly.LZ4LegacyChecksum {
 					t.Errorf("%s/%s: %+v", name, stage, a)
 				}
 			}

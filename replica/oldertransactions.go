@@ -6,6 +6,8 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/base/threshold"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // A first bundle lists only the newest transactions of a log. A supplement adds those back to where replicas diverge.
@@ -59,14 +61,14 @@ func (s *Supplement) AddTransactions(first *Described, since int64, cuts []int64
 	}
 	// The epoch at the junction shows whether the log has been truncated since the first bundle.
 	var junction []bundle.EpochRange
-	err := s.each(Span{first.TransactionsFrom - 1, first.TransactionsFrom}, func(b *Block) error {
+	err := s.each(Span{first.TransactionsFrom - 1, first.TransactionsFrom}, func(b *block.Block) error {
 		junction = []bundle.EpochRange{{Epoch: b.Epoch, From: b.Base, To: b.Next()}}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	var table []Transaction
+	var table []transactions.Transaction
 	var beginnings []bundle.Range
 	at := len(s.Logs)
 	flush := func(to int64) {

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/internal/files/bundle"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 	"kafsck/replica/headers"
 )
 
@@ -23,7 +24,7 @@ type page struct {
 // pageData is the decoded detail of a page.
 type pageData struct {
 	*page
-	blocks    []Block
+	blocks    []block.Block
 	stored    []storedBlock // parallel to blocks
 	ascending bool
 	records   func() ([]storedRecord, error)
@@ -55,7 +56,7 @@ func (l *Log) loadPage(p *page) (*pageData, error) {
 		return nil, l.bundleError(err)
 	}
 	*buffer = rows
-	d := &pageData{page: p, blocks: make([]Block, len(rows)), stored: make([]storedBlock, len(rows)), ascending: true}
+	d := &pageData{page: p, blocks: make([]block.Block, len(rows)), stored: make([]storedBlock, len(rows)), ascending: true}
 	var position, records, rawBytes, sum int64
 	for i := range rows {
 		row, b := &rows[i], &d.blocks[i]
@@ -68,8 +69,8 @@ func (l *Log) loadPage(p *page) (*pageData, error) {
 		rawBytes += flag(row.Flags&bundle.HasRaw != 0, b.Length)
 		d.ascending = d.ascending && b.Base <= b.Last && (i == 0 || b.Base > d.blocks[i-1].Last)
 		if e, ok := headers.Doubted(l.doubts, b); ok && b.Whole() && !b.Legacy {
-			if b.Epoch, b.Flaws = e, b.Flaws&^SuspectEpoch; e != b.WrittenEpoch {
-				b.Flaws |= SuspectEpoch
+			if b.Epoch, b.Flaws = e, b.Flaws&^block.SuspectEpoch; e != b.WrittenEpoch {
+				b.Flaws |= block.SuspectEpoch
 			}
 		}
 	}
@@ -124,7 +125,7 @@ func (d *pageData) overlapping(from, to int64) iter.Seq[int] {
 	}
 }
 
-func (l *Log) eachInPages(pages []*page, from, to int64, yield func(*Block) bool) error {
+func (l *Log) eachInPages(pages []*page, from, to int64, yield func(*block.Block) bool) error {
 	for _, p := range pages {
 		if p.To <= from || p.From >= to {
 			continue
@@ -145,7 +146,7 @@ func (l *Log) eachInPages(pages []*page, from, to int64, yield func(*Block) bool
 // Outline is like Blocks, for callers that need only offsets, leader epochs and flaws. It also works where a
 // bundle stores no batch headers, provided that the range is intact and has no gaps. For such a range it yields
 // one Summary block for each epoch.
-func (l *Log) Outline(from, to int64) iter.Seq2[Block, error] {
+func (l *Log) Outline(from, to int64) iter.Seq2[block.Block, error] {
 	if l.collected == nil {
 		return l.Blocks(from, to)
 	}
@@ -153,9 +154,9 @@ func (l *Log) Outline(from, to int64) iter.Seq2[Block, error] {
 }
 
 // summarizer describes a part of a stretch without batch headers in Summary blocks. It returns false if it cannot.
-type summarizer func(stretch int, in Span, each func(*Block) bool) bool
+type summarizer func(stretch int, in Span, each func(*block.Block) bool) bool
 
-func (l *Log) outlineStretch(stretch int, in Span, each func(*Block) bool) bool {
+func (l *Log) outlineStretch(stretch int, in Span, each func(*block.Block) bool) bool {
 	if !l.isIntactAndDense(&l.collected.stretches[stretch]) {
 		return false
 	}
@@ -163,10 +164,10 @@ func (l *Log) outlineStretch(stretch int, in Span, each func(*Block) bool) bool 
 	return true
 }
 
-func (l *Log) collectedBlocks(from, to int64, summarize summarizer) iter.Seq2[Block, error] {
-	return func(yield func(Block, error) bool) {
+func (l *Log) collectedBlocks(from, to int64, summarize summarizer) iter.Seq2[block.Block, error] {
+	return func(yield func(block.Block, error) bool) {
 		c, more := l.collected, true
-		each := func(b *Block) bool {
+		each := func(b *block.Block) bool {
 			more = more && yield(*b, nil)
 			return more
 		}
@@ -183,7 +184,7 @@ func (l *Log) collectedBlocks(from, to int64, summarize summarizer) iter.Seq2[Bl
 				err = l.lackError(lo, to, bundle.Batches)
 			}
 			if err != nil {
-				yield(Block{}, err)
+				yield(block.Block{}, err)
 				return
 			}
 		}
@@ -193,17 +194,19 @@ func (l *Log) collectedBlocks(from, to int64, summarize summarizer) iter.Seq2[Bl
 // isIntactAndDense reports whether every offset of a stretch is in an intact batch.
 func (l *Log) isIntactAndDense(s *bundle.Stretch) bool {
 	return s.Flawed == 0 && l.listsAllGaps() &&
-		!l.Anomalies.Any(func(a Anomaly) bool { return (a.Kind == Gap || a.Kind == SegmentGap) && a.From < s.To && s.From < a.To })
+		!l.Anomalies.Any(func(a anomaly.Anomaly) bool {
+			return (a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap) && a.From < s.To && s.From < a.To
+		})
 }
 
 func (l *Log) listsAllGaps() bool {
-	return max(l.Anomalies.Counts[Gap], l.Anomalies.Counts[SegmentGap]) <= anomaly.MaxKept
+	return max(l.Anomalies.Counts[anomaly.Gap], l.Anomalies.Counts[anomaly.SegmentGap]) <= anomaly.MaxKept
 }
 
-func (l *Log) summaries(from, to int64, each func(*Block) bool) {
+func (l *Log) summaries(from, to int64, each func(*block.Block) bool) {
 	for _, r := range l.Lineage {
 		if lo, hi := max(from, r.From), min(to, r.To); lo < hi {
-			each(&Block{Summary: true, Base: lo, Last: hi - 1, Epoch: r.Epoch, WrittenBase: lo, WrittenEpoch: r.Epoch, Segment: l.segmentOf(lo),
+			each(&block.Block{Summary: true, Base: lo, Last: hi - 1, Epoch: r.Epoch, WrittenBase: lo, WrittenEpoch: r.Epoch, Segment: l.segmentOf(lo),
 				Records: -1, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1})
 		}
 	}
@@ -211,7 +214,7 @@ func (l *Log) summaries(from, to int64, each func(*Block) bool) {
 
 // findStored returns the page that stores a block with the required content. The argument has is
 // bundle.HasRecords or bundle.HasRaw.
-func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
+func (l *Log) findStored(b *block.Block, has int64) (*pageData, *storedBlock, error) {
 	// Blocks are read in order, and ten gigabytes have 5,000 pages.
 	l.mu.Lock()
 	latest := l.collected.cache[0]
@@ -240,12 +243,12 @@ func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
 }
 
 // find is findStored for one page. It returns nil if the page lacks the block or that content.
-func (d *pageData) find(b *Block, has int64) *storedBlock {
+func (d *pageData) find(b *block.Block, has int64) *storedBlock {
 	for i := range d.overlapping(b.Base, b.Base+1) {
 		x := &d.blocks[i]
 		hasSameHeader := x.Base == b.Base && x.CRC == b.CRC && x.Length == b.Length
 		// A supplement from before a repair can have damaged bytes after that header.
-		isWorse := x.Flaws&BadCRC != 0 && b.Flaws&BadCRC == 0
+		isWorse := x.Flaws&block.BadCRC != 0 && b.Flaws&block.BadCRC == 0
 		if hasSameHeader && !isWorse && d.stored[i].flags&has != 0 {
 			return &d.stored[i]
 		}
@@ -255,7 +258,7 @@ func (d *pageData) find(b *Block, has int64) *storedBlock {
 
 // ReadBlock reads the bytes of a block into buf, which is grown as needed. Unlike ReadRaw, it also
 // works for blocks whose bytes are saved in a bundle. The error is a *segment.ReadError.
-func (l *Log) ReadBlock(b *Block, buf []byte) ([]byte, error) {
+func (l *Log) ReadBlock(b *block.Block, buf []byte) ([]byte, error) {
 	if l.collected == nil {
 		return l.ReadRaw(b.Segment, b.Position, b.Length, buf)
 	}

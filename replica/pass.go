@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"kafsck/internal/base/budget"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 	"kafsck/replica/headers"
 	"kafsck/replica/indexes"
 	"kafsck/replica/producers"
@@ -69,18 +71,18 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 		}()
 	}
 	if opt.Transactions {
-		var each func(*Transaction) bool
+		var each func(*transactions.Transaction) bool
 		if opt.keepTransactions > 0 {
 			l.recent, l.recentFrom, each = nil, 0, l.keepRecent
 		}
-		l.Txns = new(TransactionTally)
+		l.Txns = new(transactions.Tally)
 		w.Watchers = append(w.Watchers, transactions.NewWatcher(watched, l.Txns, each))
 	}
 	if opt.Records {
 		w.Records = records.NewChecker(&l.Anomalies)
 		defer w.Records.Abandon()
 	}
-	err := w.Run(walk.SegmentStart(0), func(*Block) bool { return true })
+	err := w.Run(walk.SegmentStart(0), func(*block.Block) bool { return true })
 	t.Progress()
 	if err := cmp.Or(err, t.err); err != nil {
 		return err
@@ -95,7 +97,7 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 func (l *Log) resetResults() {
 	l.Ascending, l.Sparse, l.HasLegacy = true, false, false
 	l.Batches, l.Records, l.Bytes, l.BytesVerified, l.MaxTimestamp = 0, 0, 0, 0, -1
-	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, Anomalies{}
+	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, anomaly.List{}
 	l.EpochStarted = map[int32]int64{}
 	l.Corrected = nil
 	l.NextProducerID = 0

@@ -8,8 +8,10 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
+	"kafsck/replica/anomaly"
 	"kafsck/replica/probe"
 	"kafsck/replica/readfile"
+	"kafsck/replica/transactions"
 	"kafsck/segment"
 )
 
@@ -116,13 +118,13 @@ func planQuick(ctx context.Context, sources []Source, opt Options, plan probe.Op
 
 // routineAnomalies are what an ordinary crash or a hot copy leaves behind, or are unrelated to the skipped
 // ranges. They give no reason to distrust the rest of the log.
-var routineAnomalies = []AnomalyKind{TornTail, ZeroTail, IndexNotTrimmed, IndexStale, ZeroCapacityIndex, TxnIndexBehind, SnapshotMalformed, FutureTimestamp}
+var routineAnomalies = []anomaly.Kind{anomaly.TornTail, anomaly.ZeroTail, anomaly.IndexNotTrimmed, anomaly.IndexStale, anomaly.ZeroCapacityIndex, anomaly.TxnIndexBehind, anomaly.SnapshotMalformed, anomaly.FutureTimestamp}
 
 // looksRegular reports whether the bytes that were read support the assumption that the skipped ones are intact.
 func (l *Log) looksRegular() bool {
 	for _, a := range l.Anomalies.Kept {
-		leftByCleaner := (a.Kind == Gap || a.Kind == SegmentGap) && a.From < l.cleanedTo
-		notCreatedYet := (a.Kind == IndexMissing || a.Kind == TimeIndexMissing) && l.Segments[a.Segment].Log.Size == 0
+		leftByCleaner := (a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap) && a.From < l.cleanedTo
+		notCreatedYet := (a.Kind == anomaly.IndexMissing || a.Kind == anomaly.TimeIndexMissing) && l.Segments[a.Segment].Log.Size == 0
 		leftByCrash := slices.Contains(routineAnomalies, a.Kind) || l.isHalfWritten(a)
 		if !leftByCleaner && !notCreatedYet && !leftByCrash {
 			return false
@@ -134,14 +136,14 @@ func (l *Log) looksRegular() bool {
 
 // isHalfWritten reports whether an anomaly is the last batch before a crash, with nothing but zeros after it. A power
 // cut loses entire pages, so the zeros usually begin inside a batch.
-func (l *Log) isHalfWritten(a Anomaly) bool {
-	damaged := a.Kind == BadChecksum || a.Kind == JunkBytes
+func (l *Log) isHalfWritten(a anomaly.Anomaly) bool {
+	damaged := a.Kind == anomaly.BadChecksum || a.Kind == anomaly.JunkBytes
 	if !damaged || a.Segment != len(l.Segments)-1 || l.Partition.LogDir.CleanShutdown {
 		return false
 	}
 	end := a.Position + a.Length
-	return end == l.Segments[a.Segment].Log.Size || l.Anomalies.Any(func(next Anomaly) bool {
-		return next.Kind == ZeroTail && next.Segment == a.Segment && next.Position == end
+	return end == l.Segments[a.Segment].Log.Size || l.Anomalies.Any(func(next anomaly.Anomaly) bool {
+		return next.Kind == anomaly.ZeroTail && next.Segment == a.Segment && next.Position == end
 	})
 }
 
@@ -152,7 +154,7 @@ func (l *Log) mayMissTransaction(tailFactor int64) bool {
 		return false
 	}
 	// The start of an open transaction is certain only if the producer's previous marker was read too.
-	if slices.ContainsFunc(l.Txns.Open, func(t Transaction) bool { return t.BeforeMs < 0 }) {
+	if slices.ContainsFunc(l.Txns.Open, func(t transactions.Transaction) bool { return t.BeforeMs < 0 }) {
 		return true
 	}
 	snapshot, ok := l.newestSnapshot(l.LogEndOffset)

@@ -9,6 +9,10 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
+	"kafsck/logdir"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // A bundle stores each range that a quick read skipped as a stretch without batches. Each broker is
@@ -49,7 +53,7 @@ func (c *Collector) readQuick(ctx context.Context, src Source, opt Options) *Log
 			l.recentFrom = max(l.recentFrom, t.Marker+1)
 		}
 	}
-	l.recent = slices.DeleteFunc(l.recent, func(t Transaction) bool { return t.Marker < l.recentFrom })
+	l.recent = slices.DeleteFunc(l.recent, func(t transactions.Transaction) bool { return t.Marker < l.recentFrom })
 	return l
 }
 
@@ -86,7 +90,7 @@ func (l *Log) takeUnread(list []bundle.Unread) error {
 		if !insideFile || u.From < l.ReadToEndFrom() || u.To <= u.From {
 			return errInconsistent
 		}
-		l.Unread = append(l.Unread, UnreadRange{Segment: u.Segment, File: file.Name, Position: u.Position, Length: u.Length, From: u.From, To: u.To, Epoch: u.Epoch})
+		l.Unread = append(l.Unread, logdir.UnreadRange{Segment: u.Segment, File: file.Name, Position: u.Position, Length: u.Length, From: u.From, To: u.To, Epoch: u.Epoch})
 	}
 	return nil
 }
@@ -101,7 +105,7 @@ func (l *Log) supplementUnread(pages []*page) error {
 	for i, s := range c.stretches {
 		if isUnread(&s) {
 			var filled *bundle.Stretch // the stretch that the previous batch was added to
-			err := l.eachInPages(pages, s.From, s.To, func(b *Block) bool {
+			err := l.eachInPages(pages, s.From, s.To, func(b *block.Block) bool {
 				if b.Flaws != 0 || b.Base < s.From || b.Next() > s.To || b.Last < b.Base || b.Epoch != l.Lineage.At(b.Base) {
 					return true
 				}
@@ -158,7 +162,7 @@ func (c *comparison) leaveOutUnread(a, b *Log, shared Span) {
 		leftByCleaner := IsGap(x) && a.comparesByRecord(x.To-1)
 		if x.File == nil && x.From >= 0 && x.From < x.To && !leftByCleaner {
 			assumedEqual = spans.Remove(assumedEqual, x.From, x.To)
-			if x.Kind == Gap || x.Kind == SegmentGap { // a gap has the same checksum as a range that was not read
+			if x.Kind == anomaly.Gap || x.Kind == anomaly.SegmentGap { // a gap has the same checksum as a range that was not read
 				c.differing = append(c.differing, spans.Clip(unread, max(x.From, shared.From), x.To)...)
 			}
 		}

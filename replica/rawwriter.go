@@ -7,6 +7,7 @@ import (
 
 	"kafsck/internal/base/budget"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/block"
 )
 
 // rawWriter writes the batches of each stretch to a bundle. Other cores pack them while the next ones are read.
@@ -37,7 +38,7 @@ func (w *rawWriter) size() int {
 	return len(*w.data)
 }
 
-func (w *rawWriter) add(l *Log, b *Block) error {
+func (w *rawWriter) add(l *Log, b *block.Block) error {
 	if w.data == nil {
 		w.data = rawBuffers.Get().(*[]byte)
 	}

@@ -12,8 +12,12 @@ import (
 	"kafsck/internal/base/budget"
 	"kafsck/internal/logs/epochentries"
 	"kafsck/logdir"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 	"kafsck/replica/blocktable"
 	"kafsck/replica/headers"
+	"kafsck/replica/producers"
+	"kafsck/replica/transactions"
 	"kafsck/segment"
 )
 
@@ -50,7 +54,7 @@ type Log struct {
 	Corrected epoch.Cache
 
 	Fingerprint Fingerprint
-	Anomalies   Anomalies
+	Anomalies   anomaly.List
 	Skipped     []SkippedCheck
 	Ascending   bool // offsets never go backwards
 	Sparse      bool // the log was compacted: some batch has fewer records than offsets, or see SetCompactedBelow
@@ -69,13 +73,13 @@ type Log struct {
 
 	// Unread lists what a quick read skipped, in file order. It is empty after a full read. Bytes includes
 	// these ranges, but Batches, Records and BytesVerified count only what was read.
-	Unread []UnreadRange
+	Unread []logdir.UnreadRange
 
 	// Producers is the producer state at the log end; nil without Options.Files. See also
 	// Options.DropProducers.
-	Producers *Producers
+	Producers *producers.Producers
 	// Txns summarizes the log's transactions; nil without Options.Transactions.
-	Txns *TransactionTally
+	Txns *transactions.Tally
 
 	// ShortRuns are runs of one or two batches whose leader epoch differs from that of their neighbours and is not
 	// in the log's leader-epoch-checkpoint. Only other replicas or the metadata can show whether such an epoch is
@@ -88,13 +92,13 @@ type Log struct {
 	raw        rawReader
 	// newest caches the last blocks of the pass. revisited caches the last long range that Blocks read again.
 	newest, revisited *budget.Cached[blocktable.Table]
-	first             Block // valid if Batches > 0
+	first             block.Block // valid if Batches > 0
 
 	dense          bool    // no gap and no compacted batch was found
 	compactedBelow int64   // see SetCompactedBelow
 	denseFrom      int64   // see SetDenseFrom
 	segmentTimes   []int64 // largest timestamp of each segment in ms, or -1
-	doubts         []Doubt
+	doubts         []headers.Doubt
 	stepBack       uint64         // the furthest that any block starts below the end of the earlier blocks, in offsets
 	mayBeAstray    bool           // some base offset may be wrong, even if the offsets ascend
 	astray         headers.Astray // see findAstrayOffsets
@@ -106,7 +110,7 @@ type Log struct {
 
 	collected *collected // set only for a log from a bundle
 	// recent are the transactions that ended at or after recentFrom. They are kept for writing a bundle.
-	recent     []Transaction
+	recent     []transactions.Transaction
 	recentFrom int64
 	// CompareWithBundles sets these.
 	hashRecords, byRecord bool
@@ -289,7 +293,7 @@ func (l *Log) LatestEpoch() int32 {
 }
 
 // Batch reads and parses the bytes of a block. It grows buf as needed and returns it for reuse.
-func (l *Log) Batch(b *Block, buf []byte) (batch.View, []byte, error) {
+func (l *Log) Batch(b *block.Block, buf []byte) (batch.View, []byte, error) {
 	buf, err := l.ReadBlock(b, buf)
 	if err != nil {
 		return batch.View{}, buf, err

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // build makes the live log of t-0 from named files.
@@ -85,12 +86,12 @@ func TestFieldsOutsideTheCRC(t *testing.T) {
 		name   string
 		change func(bs [][]byte)
 		want   string
-		kind   replica.AnomalyKind
+		kind   anomaly.Kind
 	}{
-		{"base offset", func(bs [][]byte) { binary.BigEndian.PutUint64(bs[2], 4100) }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f4][6-7 e4 f0][8-9 e4 f0]", replica.BaseOutOfLine},
-		{"base offset to below", func(bs [][]byte) { binary.BigEndian.PutUint64(bs[2], 0) }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f4][6-7 e4 f0][8-9 e4 f0]", replica.BaseOutOfLine},
-		{"epoch", func(bs [][]byte) { bs[2][15] = 9 }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f8][6-7 e4 f0][8-9 e4 f0]", replica.EpochOutOfLine},
-		{"payload", func(bs [][]byte) { bs[2][70] ^= 1 }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f1][6-7 e4 f0][8-9 e4 f0]", replica.BadChecksum},
+		{"base offset", func(bs [][]byte) { binary.BigEndian.PutUint64(bs[2], 4100) }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f4][6-7 e4 f0][8-9 e4 f0]", anomaly.BaseOutOfLine},
+		{"base offset to below", func(bs [][]byte) { binary.BigEndian.PutUint64(bs[2], 0) }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f4][6-7 e4 f0][8-9 e4 f0]", anomaly.BaseOutOfLine},
+		{"epoch", func(bs [][]byte) { bs[2][15] = 9 }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f8][6-7 e4 f0][8-9 e4 f0]", anomaly.EpochOutOfLine},
+		{"payload", func(bs [][]byte) { bs[2][70] ^= 1 }, "[0-1 e4 f0][2-3 e4 f0][4-5 e4 f1][6-7 e4 f0][8-9 e4 f0]", anomaly.BadChecksum},
 		{"length", func(bs [][]byte) { bs[2][11] -= 7 }, "[0-1 e4 f0][2-3 e4 f0]", ""},
 	} {
 		bs := run()
@@ -135,18 +136,18 @@ func TestTailsAndHoles(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		data []byte
-		kind replica.AnomalyKind
+		kind anomaly.Kind
 		end  int64
 	}{
-		{"zero tail", append(bytes.Clone(whole), make([]byte, 4096)...), replica.ZeroTail, 10},
-		{"torn tail", whole[:len(whole)-5], replica.TornTail, 8},
-		{"gap", bytes.Join([][]byte{bs[0], bs[1], bs[3], bs[4]}, nil), replica.Gap, 10},
-		{"backwards", bytes.Join([][]byte{bs[0], bs[1], bs[2], bs[1], bs[3]}, nil), replica.BaseOutOfLine, 0},
-		{"zero hole", bytes.Join([][]byte{bs[0], bs[1], make([]byte, len(bs[2])), bs[3], bs[4]}, nil), replica.ZeroHole, 10},
+		{"zero tail", append(bytes.Clone(whole), make([]byte, 4096)...), anomaly.ZeroTail, 10},
+		{"torn tail", whole[:len(whole)-5], anomaly.TornTail, 8},
+		{"gap", bytes.Join([][]byte{bs[0], bs[1], bs[3], bs[4]}, nil), anomaly.Gap, 10},
+		{"backwards", bytes.Join([][]byte{bs[0], bs[1], bs[2], bs[1], bs[3]}, nil), anomaly.BaseOutOfLine, 0},
+		{"zero hole", bytes.Join([][]byte{bs[0], bs[1], make([]byte, len(bs[2])), bs[3], bs[4]}, nil), anomaly.ZeroHole, 10},
 	} {
 		l := build(t, map[string][]byte{"00000000000000000000.log": tc.data})
 		if tc.name == "backwards" {
-			if l.Anomalies.Counts[replica.Backwards] == 0 && l.Anomalies.Counts[replica.BaseOutOfLine] == 0 {
+			if l.Anomalies.Counts[anomaly.Backwards] == 0 && l.Anomalies.Counts[anomaly.BaseOutOfLine] == 0 {
 				t.Errorf("%s: %v", tc.name, l.Anomalies.Counts)
 			}
 			continue

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/replica"
+	"kafsck/replica/producers"
 	"kafsck/segment"
 )
 
@@ -42,7 +42,7 @@ func TestRebuiltAsBrokersWrote(t *testing.T) {
 	for _, name := range []string{"transactions", "internal-topics", "hard-crash"} {
 		fixture.UnpackTo(t, name, dir)
 	}
-	txns, entries, snaps, exact, producers := 0, 0, 0, 0, 0
+	txns, entries, snaps, exact, list := 0, 0, 0, 0, 0
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return err
@@ -51,7 +51,7 @@ func TestRebuiltAsBrokersWrote(t *testing.T) {
 		if len(names) == 0 || bases[0] != 0 || strings.HasPrefix(d.Name(), "__") {
 			return nil
 		}
-		b, err := replica.NewRebuild(nil, 0)
+		b, err := producers.NewRebuilder(nil, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +64,7 @@ func TestRebuiltAsBrokersWrote(t *testing.T) {
 				} else if got = onlyOf(t, got, want); !bytes.Equal(got, want) {
 					t.Errorf("%s, snapshot %d:\n%x, want\n%x", path, bases[i], got, want)
 				}
-				producers += (len(want) - 10) / segment.SnapshotEntrySize
+				list += (len(want) - 10) / segment.SnapshotEntrySize
 			}
 			log, err := os.ReadFile(name)
 			if err != nil {
@@ -92,8 +92,8 @@ func TestRebuiltAsBrokersWrote(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Log(txns, "transaction indexes,", entries, "entries;", snaps, "snapshots,", exact, "to the byte,", producers, "producers")
-	if entries < 10 || producers < 30 || exact < snaps*3/4 {
+	t.Log(txns, "transaction indexes,", entries, "entries;", snaps, "snapshots,", exact, "to the byte,", list, "producers")
+	if entries < 10 || list < 30 || exact < snaps*3/4 {
 		t.Error("too few to tell")
 	}
 }
@@ -131,7 +131,7 @@ func TestRebuildFromSnapshots(t *testing.T) {
 		if snap != nil {
 			s, _ = segment.ReadSnapshot(bytes.NewReader(snap), int64(len(snap)))
 		}
-		b, err := replica.NewRebuild(s, bases[from])
+		b, err := producers.NewRebuilder(s, bases[from])
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,20 +14,21 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
-var recordKinds = []replica.AnomalyKind{
-	replica.RecordInvalid, replica.CodecUnknown, replica.LZ4HeaderChecksum, replica.LZ4LegacyChecksum, replica.MaxTimestampMismatch, replica.DecompressionLimit,
+var recordKinds = []anomaly.Kind{
+	anomaly.RecordInvalid, anomaly.CodecUnknown, anomaly.LZ4HeaderChecksum, anomaly.LZ4LegacyChecksum, anomaly.MaxTimestampMismatch, anomaly.DecompressionLimit,
 }
 
 // recordAnomalies reads all logs of a tree with their records.
-func recordAnomalies(t testing.TB, tree fstest.MapFS) []replica.Anomaly {
+func recordAnomalies(t testing.TB, tree fstest.MapFS) []anomaly.Anomaly {
 	t.Helper()
 	c, err := logdir.DiscoverFS(rofs.FromFS(tree), "case", logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out []replica.Anomaly
+	var out []anomaly.Anomaly
 	for p := range c.AllPartitions() {
 		sources, err := replica.View(p)
 		if err != nil {
@@ -79,7 +80,7 @@ func TestRecordCases(t *testing.T) {
 	}
 }
 
-func describe(list []replica.Anomaly) string {
+func describe(list []anomaly.Anomaly) string {
 	var out []string
 	for _, a := range list {
 		out = append(out, fmt.Sprintf("%s %d-%d", a.Kind, a.From, a.To))
@@ -176,7 +177,7 @@ func TestRecordBombs(t *testing.T) {
 		log = append(log, b...)
 	}
 	got := recordAnomalies(t, fstest.MapFS{"t-0/" + logtest.LogName(0): {Data: log}})
-	if len(got) != 20 || got[19].Kind != replica.DecompressionLimit || got[19].From != 19 {
+	if len(got) != 20 || got[19].Kind != anomaly.DecompressionLimit || got[19].From != 19 {
 		t.Errorf("%d anomalies: %+v", len(got), got[len(got)-1])
 	}
 }

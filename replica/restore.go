@@ -7,6 +7,9 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 	"kafsck/replica/walk"
 	"kafsck/segment"
 )
@@ -164,7 +167,7 @@ func (l *Log) supplement(in *bundle.Listing) error {
 				continue
 			}
 			var sum, count int64
-			err := l.eachInPages(pages, s.From, s.To, func(b *Block) bool {
+			err := l.eachInPages(pages, s.From, s.To, func(b *block.Block) bool {
 				sum, count = sum+stretchOf(b).Sum, count+1
 				return true
 			})
@@ -202,7 +205,7 @@ func (l *Log) gapsOf(p *page) (gaps []Span, isMixed bool) {
 		isRewritten := isListed && crc != b.CRC
 		if l.isOfOtherHistory(&b) {
 			isMixed = true
-		} else if b.Flaws&BadCRC == 0 && !isRewritten {
+		} else if b.Flaws&block.BadCRC == 0 && !isRewritten {
 			have = append(have, Span{b.Base, b.Next()})
 		}
 	}
@@ -212,7 +215,7 @@ func (l *Log) gapsOf(p *page) (gaps []Span, isMixed bool) {
 // listedCRCs returns the checksums of the intact batches in a range whose headers the bundle has, by their base offsets.
 func (l *Log) listedCRCs(from, to int64) map[int64]uint32 {
 	crcs := map[int64]uint32{}
-	skipSummary := func(int, Span, func(*Block) bool) bool { return true }
+	skipSummary := func(int, Span, func(*block.Block) bool) bool { return true }
 	for b, err := range l.collectedBlocks(from, to, skipSummary) {
 		if err == nil && b.Whole() {
 			crcs[b.Base] = b.CRC
@@ -222,7 +225,7 @@ func (l *Log) listedCRCs(from, to int64) map[int64]uint32 {
 }
 
 // isOfOtherHistory reports whether a truncation lies between the log's own batches and one of a supplement.
-func (l *Log) isOfOtherHistory(b *Block) bool {
+func (l *Log) isOfOtherHistory(b *block.Block) bool {
 	own := l.Lineage.At(b.Base)
 	if b.Base >= l.LogEndOffset { // the log may have grown since, but not in an earlier epoch
 		own = max(b.Epoch, l.Lineage.Latest())
@@ -268,10 +271,10 @@ func (l *Log) applyDoubts() error {
 		s := &c.stretches[i]
 		s.Flawed |= flag(s.Detail > bundle.Summary, 1) // the stored checksum is outdated, so force a comparison of the blocks
 	}
-	l.Anomalies.Kept = slices.DeleteFunc(l.Anomalies.Kept, func(a Anomaly) bool { return a.Kind == EpochOutOfLine })
-	delete(l.Anomalies.Counts, EpochOutOfLine)
-	keepEpochAnomaly := func(a Anomaly) {
-		if a.Kind == EpochOutOfLine {
+	l.Anomalies.Kept = slices.DeleteFunc(l.Anomalies.Kept, func(a anomaly.Anomaly) bool { return a.Kind == anomaly.EpochOutOfLine })
+	delete(l.Anomalies.Counts, anomaly.EpochOutOfLine)
+	keepEpochAnomaly := func(a anomaly.Anomaly) {
+		if a.Kind == anomaly.EpochOutOfLine {
 			l.Anomalies.Add(a)
 		}
 	}
@@ -362,7 +365,7 @@ func (l *Log) MayHoldProducer(id, from int64) bool {
 func (l *Log) TransactionsFrom() int64 { return l.recentFrom }
 
 // keepRecent stores a finished transaction for a bundle, and drops the oldest ones when there are too many.
-func (l *Log) keepRecent(t *Transaction) bool {
+func (l *Log) keepRecent(t *transactions.Transaction) bool {
 	if n := l.opt.keepTransactions; len(l.recent) == 2*n {
 		l.recentFrom = l.recent[n-1].Marker + 1
 		l.recent = slices.Delete(l.recent, 0, n)
@@ -371,11 +374,11 @@ func (l *Log) keepRecent(t *Transaction) bool {
 	return true
 }
 
-func (l *Log) collectedTransactions(yield func(Transaction, error) bool) {
+func (l *Log) collectedTransactions(yield func(transactions.Transaction, error) bool) {
 	for _, table := range l.collected.transactions {
 		list, err := l.loadTransactions(table.in, table.ref)
 		if err != nil {
-			yield(Transaction{}, l.bundleError(err))
+			yield(transactions.Transaction{}, l.bundleError(err))
 			return
 		}
 		for _, t := range list {

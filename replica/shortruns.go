@@ -1,13 +1,16 @@
 package replica
 
-import "kafsck/replica/headers"
+import (
+	"kafsck/replica/block"
+	"kafsck/replica/headers"
+)
 
 // Run is a sequence of consecutive batches with the same leader epoch. It is so short that a flipped bit could
 // explain it, because no CRC covers the epoch. A batch whose epoch was corrected counts with the corrected value.
 type Run struct {
-	Block   // its first batch
-	Batches int64
-	End     int64 // end offset of its last batch, exclusive
+	block.Block // its first batch
+	Batches     int64
+	End         int64 // end offset of its last batch, exclusive
 	// Before and After are the epochs of the neighbouring runs, or -1 at the start or end of the log.
 	Before, After int32
 }
@@ -32,7 +35,7 @@ type runFinder struct {
 	log  *Log
 }
 
-func (w *runFinder) see(b *Block) {
+func (w *runFinder) see(b *block.Block) {
 	switch {
 	case !b.Whole() || b.Legacy:
 	case w.any && b.Epoch == w.run.Epoch:

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/epoch"
+	"kafsck/replica/anomaly"
 )
 
 // In each row, the offsets 10–19 are damaged.
@@ -36,7 +37,7 @@ func TestEpochsOfDamagedOffsets(t *testing.T) {
 		l.Ascending = true
 		l.Lineage = row.batches
 		l.Checkpoint = row.checkpoint
-		l.Anomalies.Add(Anomaly{Kind: BadChecksum, From: 10, To: 20})
+		l.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.BadChecksum, From: 10, To: 20})
 		if got := l.ShownEpochs(10, 20); !slices.Equal(got, row.shown) {
 			t.Errorf("%s: the epochs are %v, want %v", row.rule, got, row.shown)
 		}

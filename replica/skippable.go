@@ -4,19 +4,21 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
+	"kafsck/logdir"
+	"kafsck/replica/anomaly"
 )
 
 // byteAnomalies concern only the bytes at their own position. Others, such as a producer's epoch that goes back,
 // show only to a reader that has seen the earlier batches too.
-var byteAnomalies = []AnomalyKind{BadChecksum, JunkBytes, ZeroHole, ZeroTail, TornTail}
+var byteAnomalies = []anomaly.Kind{anomaly.BadChecksum, anomaly.JunkBytes, anomaly.ZeroHole, anomaly.ZeroTail, anomaly.TornTail}
 
 // harmlessAnomalies do not affect how a broker loads the batches.
-var harmlessAnomalies = []AnomalyKind{Gap, SegmentGap, FutureTimestamp, IndexMissing, TimeIndexMissing}
+var harmlessAnomalies = []anomaly.Kind{anomaly.Gap, anomaly.SegmentGap, anomaly.FutureTimestamp, anomaly.IndexMissing, anomaly.TimeIndexMissing}
 
 // SkippableRanges returns the bytes that a prediction of the broker's start need not read. After a quick read, these
 // are the ranges that it skipped. After a full read, they are long runs of batches that it found intact, within one
 // leader epoch, and apart from the offsets that a start looks up.
-func (l *Log) SkippableRanges() (ranges []UnreadRange) {
+func (l *Log) SkippableRanges() (ranges []logdir.UnreadRange) {
 	if len(l.Unread) > 0 || !l.Ascending || len(l.ShortRuns) > 0 {
 		return l.Unread
 	}
@@ -50,7 +52,7 @@ func (l *Log) SkippableRanges() (ranges []UnreadRange) {
 		}
 		last := lists.LastOrNil(ranges)
 		if last == nil || last.To != w.prevNext {
-			ranges = append(ranges, UnreadRange{Segment: w.segment, File: l.Segments[w.segment].Log.Name, Position: w.position, From: w.prevNext, Epoch: w.prevEpoch})
+			ranges = append(ranges, logdir.UnreadRange{Segment: w.segment, File: l.Segments[w.segment].Log.Name, Position: w.position, From: w.prevNext, Epoch: w.prevEpoch})
 			last = lists.LastOrNil(ranges)
 		}
 		last.Length = next.position - last.Position

@@ -10,6 +10,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/base/threshold"
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
@@ -132,11 +133,11 @@ func (w *stretchWriter) endStretch() {
 	w.open, w.batches, w.records, w.literal, w.position = bundle.Stretch{}, w.batches[:0], w.records[:0], w.literal[:0], 0
 }
 
-func (w *stretchWriter) addBlock(b *Block) error {
+func (w *stretchWriter) addBlock(b *block.Block) error {
 	return w.addAtDetail(b, w.wanted.at(b.Base, max(b.Base, b.Last)+1))
 }
 
-func (w *stretchWriter) addAtDetail(b *Block, detail bundle.Detail) error {
+func (w *stretchWriter) addAtDetail(b *block.Block, detail bundle.Detail) error {
 	s := stretchOf(b)
 	s.Detail = detail
 	if b.Flaws != 0 && w.flawed < maxFlawed {
@@ -172,7 +173,7 @@ func (w *stretchWriter) addAtDetail(b *Block, detail bundle.Detail) error {
 }
 
 // addRecords adds the record hashes of a batch. It adds none if the batch exceeds the limits of a bundle.
-func (w *stretchWriter) addRecords(b *Block, row *bundle.Batch) error {
+func (w *stretchWriter) addRecords(b *block.Block, row *bundle.Batch) error {
 	rows, literal := len(w.records), len(w.literal)
 	for r, err := range w.log.RecordsOf(b, w.d) {
 		if _, failed := errors.AsType[*segment.ReadError](err); failed {
@@ -225,7 +226,7 @@ func hashHeaders(headers []batch.RecordHeader) int64 {
 }
 
 // stretchOf returns a stretch that consists of one block.
-func stretchOf(b *Block) bundle.Stretch {
+func stretchOf(b *block.Block) bundle.Stretch {
 	s := bundle.Stretch{From: b.Base, To: b.Next(), Sum: int64(digest(b.Base, b.Last, b.Epoch, b.CRC, b.Length)), Count: 1,
 		Flawed: flag(b.Flaws != 0, 1), MaxTimestampMs: -1, Detail: bundle.Batches}
 	if b.Whole() {

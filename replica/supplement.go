@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logseek"
+	"kafsck/replica/block"
 	"kafsck/replica/probe"
 	"kafsck/replica/walk"
 )
@@ -68,7 +69,7 @@ func (s *Supplement) saveSpan(span Span, ranges []bundle.Range) (*bundle.Log, er
 	defer w.release()
 	w.end = span.From
 	var found epoch.Lineage
-	err := s.each(span, func(b *Block) error {
+	err := s.each(span, func(b *block.Block) error {
 		from := min(w.end, b.Base) // a batch also stands for the emptied offsets before it
 		if b.Whole() {
 			found = found.Add(b.Epoch, max(from, s.log.Segments[0].BaseOffset), b.Next())
@@ -81,7 +82,7 @@ func (s *Supplement) saveSpan(span Span, ranges []bundle.Range) (*bundle.Log, er
 }
 
 // each reads the blocks from the start of a span until one reaches its end.
-func (s *Supplement) each(span Span, use func(*Block) error) error {
+func (s *Supplement) each(span Span, use func(*block.Block) error) error {
 	defer s.log.Release()
 	// Header corrections depend on the previous batch, so start reading one offset earlier.
 	start, err := startAt(s.ctx, s.log.Source, max(span.From-1, 0))
@@ -89,7 +90,7 @@ func (s *Supplement) each(span Span, use func(*Block) error) error {
 		return err
 	}
 	var failed error
-	err = s.log.newWalker().Run(start, func(b *Block) bool {
+	err = s.log.newWalker().Run(start, func(b *block.Block) bool {
 		if b.Last >= span.From {
 			failed = use(b)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/producerids"
+	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 	"kafsck/replica/blocktable"
 	"kafsck/replica/headers"
@@ -30,7 +31,7 @@ type tally struct {
 	table        *blocktable.Builder // nil while blocks are not being cached
 	totalSize    int64               // size of all segments; 0 without Options.KeepBlocks
 	skippedBytes int64               // the part of Log.Bytes that was not read
-	scratch      Block
+	scratch      block.Block
 }
 
 func newTally(ctx context.Context, l *Log, opt Options) *tally {
@@ -96,7 +97,7 @@ func (t *tally) Frame(f *segment.Frame) bool {
 }
 
 // Block implements walk.Counter.
-func (t *tally) Block(b *Block, prevEnd int64, prevEpoch int32) {
+func (t *tally) Block(b *block.Block, prevEnd int64, prevEpoch int32) {
 	l := t.log
 	if b.Summary {
 		t.skipped(b)
@@ -106,7 +107,7 @@ func (t *tally) Block(b *Block, prevEnd int64, prevEpoch int32) {
 	t.checkOrder(b)
 	l.Batches++
 	l.LogEndOffset = max(l.LogEndOffset, b.Next())
-	if b.Flaws&(BadCRC|Unreadable) == 0 && !b.Legacy && !b.Control() {
+	if b.Flaws&(block.BadCRC|block.Unreadable) == 0 && !b.Legacy && !b.Control() {
 		l.Records += int64(b.Records)
 	}
 	if b.Whole() {
@@ -124,7 +125,7 @@ func (t *tally) Block(b *Block, prevEnd int64, prevEpoch int32) {
 }
 
 // skipped counts a range that a quick read leaves out. The block table starts again after it.
-func (t *tally) skipped(b *Block) {
+func (t *tally) skipped(b *block.Block) {
 	l := t.log
 	t.checkOrder(b)
 	t.addIntact(b)
@@ -138,43 +139,43 @@ func (t *tally) skipped(b *Block) {
 }
 
 // checkOrder compares the offsets of a block with the blocks before it and with the names of the segments.
-func (t *tally) checkOrder(b *Block) {
+func (t *tally) checkOrder(b *block.Block) {
 	l, end := t.log, t.log.LogEndOffset
-	reportTooLow := func(kind AnomalyKind, lowest int64) {
-		l.Anomalies.Add(Anomaly{Kind: kind, Segment: b.Segment, Position: b.Position, Length: b.Length, From: b.Base, To: b.Next(), Epoch: b.Epoch,
+	reportTooLow := func(kind anomaly.Kind, lowest int64) {
+		l.Anomalies.Add(anomaly.Anomaly{Kind: kind, Segment: b.Segment, Position: b.Position, Length: b.Length, From: b.Base, To: b.Next(), Epoch: b.Epoch,
 			Want: fmt.Sprintf("offset %d or above", lowest), Got: fmt.Sprint(b.Base)})
 	}
 	switch {
 	case t.lastSegment < 0:
 	case b.Base < end:
 		l.Ascending, l.stepBack = false, max(l.stepBack, uint64(end-b.Base))
-		reportTooLow(Backwards, end)
+		reportTooLow(anomaly.Backwards, end)
 	case b.Base > end:
 		t.notDense()
-		kind := Gap
+		kind := anomaly.Gap
 		if b.Position == 0 {
-			kind = SegmentGap
+			kind = anomaly.SegmentGap
 		}
-		l.Anomalies.Add(Anomaly{Kind: kind, Segment: b.Segment, Position: b.Position, From: end, To: b.Base, Epoch: b.Epoch})
+		l.Anomalies.Add(anomaly.Anomaly{Kind: kind, Segment: b.Segment, Position: b.Position, From: end, To: b.Base, Epoch: b.Epoch})
 	}
 	if base := l.Segments[b.Segment].BaseOffset; b.Base < base {
-		reportTooLow(BelowSegment, base)
+		reportTooLow(anomaly.BelowSegment, base)
 	}
 	// A base offset that is too high need not make the log go backwards, if it is near the end of a segment.
-	unconfirmed := b.Base > end || b.Flaws&Unreadable != 0
+	unconfirmed := b.Base > end || b.Flaws&block.Unreadable != 0
 	reachesNextSegment := b.Segment+1 < len(l.Segments) && b.Last >= l.Segments[b.Segment+1].BaseOffset
 	if unconfirmed && (reachesNextSegment || t.corrector.OverflowsIndex(b)) {
 		l.mayBeAstray = true
 	}
 	// Nor need one that is too low, if it was corrected, or if no intact batch precedes it.
 	mayBeTooLow := b.WrittenBase < b.Base || b.WrittenBase == 0
-	if mayBeTooLow && b.Position > 0 && b.Flaws&(BadCRC|Unreadable) == 0 {
+	if mayBeTooLow && b.Position > 0 && b.Flaws&(block.BadCRC|block.Unreadable) == 0 {
 		l.mayBeAstray = true
 	}
 }
 
 // addIntact records the facts that may be taken only from an intact block.
-func (t *tally) addIntact(b *Block) {
+func (t *tally) addIntact(b *block.Block) {
 	l := t.log
 	l.HasLegacy = l.HasLegacy || b.Legacy
 	l.Lineage = l.Lineage.Add(b.Epoch, b.Base, b.Next())

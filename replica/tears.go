@@ -1,6 +1,11 @@
 package replica
 
-import "iter"
+import (
+	"iter"
+
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
+)
 
 // Tear is an incomplete batch at the end of a segment that is not the last one. The offsets [From, To), between
 // the last intact batch and the next segment, are missing. They once held records, because Kafka starts each
@@ -19,9 +24,9 @@ type Tear struct {
 func (l *Log) Tears() ([]Tear, error) { return l.TearsIn(l.Blocks) }
 
 // TearsIn is like Tears, but reads blocks through the given function instead of l.Blocks.
-func (l *Log) TearsIn(blocks func(from, to int64) iter.Seq2[Block, error]) (out []Tear, err error) {
+func (l *Log) TearsIn(blocks func(from, to int64) iter.Seq2[block.Block, error]) (out []Tear, err error) {
 	for _, a := range l.Anomalies.Kept {
-		if a.Kind != TornTail || a.Segment+1 >= len(l.Segments) {
+		if a.Kind != anomaly.TornTail || a.Segment+1 >= len(l.Segments) {
 			continue
 		}
 		base, next := l.Segments[a.Segment].BaseOffset, l.Segments[a.Segment+1].BaseOffset

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/block"
 	"kafsck/replica/transactions"
 	"kafsck/replica/walk"
 	"kafsck/replica/watch"
@@ -27,7 +28,7 @@ func (l *Log) forgetDeletedTransactions() {
 	if l.Txns == nil {
 		return
 	}
-	l.Txns.Open = slices.DeleteFunc(l.Txns.Open, func(t Transaction) bool {
+	l.Txns.Open = slices.DeleteFunc(l.Txns.Open, func(t transactions.Transaction) bool {
 		isEmptied := t.Batches > 0 && t.Records == 0
 		return isEmptied && !t.FromSnapshot && t.Last < l.LogStartOffset
 	})
@@ -55,14 +56,14 @@ func (l *Log) LastStableOffset() (offset int64, cut bool) {
 
 // Transactions reads the log again and yields every transaction. Finished transactions come first, in the order of
 // their markers, followed by the open ones, ordered by first offset. A failed read or ctx's error is yielded last.
-func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
+func (l *Log) Transactions(ctx context.Context) iter.Seq2[transactions.Transaction, error] {
 	return l.TransactionsSince(ctx, 0)
 }
 
 // TransactionsSince is like Transactions, but starts reading shortly before offset. It may omit or shorten the
 // transactions whose marker is below offset. A finished transaction may lack the fields that come from its producer's
 // previous marker.
-func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Transaction, error] {
+func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[transactions.Transaction, error] {
 	if l.collected != nil {
 		return l.collectedTransactions
 	}
@@ -74,15 +75,15 @@ func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Tra
 
 // TransactionsAt is like TransactionsSince, but reads nothing before the batch that has the offset. An earlier transaction
 // seems to begin with its next batch from there on. The log needs no more than a quick read.
-func (l *Log) TransactionsAt(ctx context.Context, offset int64) iter.Seq2[Transaction, error] {
+func (l *Log) TransactionsAt(ctx context.Context, offset int64) iter.Seq2[transactions.Transaction, error] {
 	if l.collected != nil {
 		return l.collectedTransactions
 	}
-	return func(yield func(Transaction, error) bool) {
+	return func(yield func(transactions.Transaction, error) bool) {
 		var start *transactions.Restart
 		for b, err := range l.Blocks(offset, offset+1) {
 			if err != nil {
-				yield(Transaction{}, err)
+				yield(transactions.Transaction{}, err)
 				return
 			}
 			start = &transactions.Restart{Segment: b.Segment, Position: b.Position, Offset: b.Base}
@@ -96,13 +97,13 @@ func (l *Log) TransactionsAt(ctx context.Context, offset int64) iter.Seq2[Transa
 
 // readTransactions is TransactionsSince for a log on disk. With bySnapshot, a producer snapshot says where to begin,
 // because no earlier pass has seen every transaction.
-func (l *Log) readTransactions(ctx context.Context, offset int64, bySnapshot bool) iter.Seq2[Transaction, error] {
-	return func(yield func(Transaction, error) bool) {
+func (l *Log) readTransactions(ctx context.Context, offset int64, bySnapshot bool) iter.Seq2[transactions.Transaction, error] {
+	return func(yield func(transactions.Transaction, error) bool) {
 		if l.Txns != nil && !l.Txns.Any() {
 			return
 		}
 		start := transactions.Restart{Offset: -1}
-		var open *[]Transaction
+		var open *[]transactions.Transaction
 		if bySnapshot {
 			if s, ok := l.newestSnapshot(offset); ok {
 				start.Segment = l.segmentOf(s.oldestOpen)
@@ -119,10 +120,10 @@ func (l *Log) readTransactions(ctx context.Context, offset int64, bySnapshot boo
 
 // walkTransactions yields the transactions that end after start, and then the open ones. If open is nil, those are the
 // ones that the walk has seen.
-func (l *Log) walkTransactions(ctx context.Context, start transactions.Restart, open *[]Transaction, readAhead bool, yield func(Transaction, error) bool) {
-	var sum TransactionTally
+func (l *Log) walkTransactions(ctx context.Context, start transactions.Restart, open *[]transactions.Transaction, readAhead bool, yield func(transactions.Transaction, error) bool) {
+	var sum transactions.Tally
 	stopped := false
-	watcher := transactions.NewWatcher(l.watchedLog(), &sum, func(t *Transaction) bool {
+	watcher := transactions.NewWatcher(l.watchedLog(), &sum, func(t *transactions.Transaction) bool {
 		stopped = stopped || !yield(*t, nil)
 		return !stopped
 	})
@@ -131,7 +132,7 @@ func (l *Log) walkTransactions(ctx context.Context, start transactions.Restart, 
 	w.Watchers = []watch.Watcher{watcher}
 	w.ReadAhead = readAhead
 	n := 0
-	err := w.Run(walk.Start{Segment: start.Segment, Position: start.Position, Offset: start.Offset, Epoch: -1}, l.checkingUnread(-1, func(*Block) bool {
+	err := w.Run(walk.Start{Segment: start.Segment, Position: start.Position, Offset: start.Offset, Epoch: -1}, l.checkingUnread(-1, func(*block.Block) bool {
 		n++
 		return !stopped && (n%1024 != 0 || ctx.Err() == nil)
 	}))
@@ -142,7 +143,7 @@ func (l *Log) walkTransactions(ctx context.Context, start transactions.Restart, 
 		err = ctx.Err()
 	}
 	if err != nil {
-		yield(Transaction{}, err)
+		yield(transactions.Transaction{}, err)
 		return
 	}
 	for _, t := range *cmp.Or(open, &sum.Open) {
@@ -176,7 +177,7 @@ func (l *Log) TransactionsBefore(ms int64) (offset int64) {
 }
 
 // TransactionsAcross returns the transactions that would be left open if the log were truncated at the offset cut.
-func (l *Log) TransactionsAcross(ctx context.Context, cut int64) (out []Transaction, err error) {
+func (l *Log) TransactionsAcross(ctx context.Context, cut int64) (out []transactions.Transaction, err error) {
 	if l.collected != nil && cut < l.recentFrom {
 		return nil, l.bundleError(l.missing(Span{cut, l.recentFrom}, bundle.Batches, true))
 	}
@@ -188,7 +189,7 @@ func (l *Log) TransactionsAcross(ctx context.Context, cut int64) (out []Transact
 			out = append(out, t)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Transaction) int { return cmp.Compare(a.First, b.First) })
+	slices.SortStableFunc(out, func(a, b transactions.Transaction) int { return cmp.Compare(a.First, b.First) })
 	return out, nil
 }
 

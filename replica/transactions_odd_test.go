@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // transactionsOf reads a log for its transactions; one a line, finished ones first.
@@ -263,17 +264,17 @@ func FuzzTransactions(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		l, _ := transactionsOf(t, fstest.MapFS{"t-0/00000000000000000005.log": {Data: data}})
-		var sum replica.TransactionTally
+		var sum transactions.Tally
 		type end struct{ marker, position int64 }
 		seen := map[end]bool{}
 		for x := range l.Transactions(context.Background()) {
 			switch {
-			case x.State == replica.TransactionOpen:
+			case x.State == transactions.Open:
 				sum.Open = append(sum.Open, x)
 				continue
 			case x.First < 0:
 				sum.MarkerOnly++
-			case x.State == replica.TransactionAborted:
+			case x.State == transactions.Aborted:
 				sum.Aborted++
 			default:
 				sum.Committed++

@@ -12,17 +12,18 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
+	"kafsck/replica/transactions"
 	"kafsck/segment"
 )
 
 // transactionsOf reads a source both ways, which must agree, and returns all transactions.
-func transactionsOf(t *testing.T, where string, src Source) (*Log, []Transaction) {
+func transactionsOf(t *testing.T, where string, src Source) (*Log, []transactions.Transaction) {
 	t.Helper()
 	l, err := Read(context.Background(), src, Options{Transactions: true})
 	if err != nil {
 		t.Fatalf("%s: %v", where, err)
 	}
-	var all, open []Transaction
+	var all, open []transactions.Transaction
 	var committed, aborted, markers int64
 	for x, err := range l.Transactions(context.Background()) {
 		if err != nil {
@@ -30,13 +31,13 @@ func transactionsOf(t *testing.T, where string, src Source) (*Log, []Transaction
 		}
 		all = append(all, x)
 		switch {
-		case x.State == TransactionOpen:
+		case x.State == transactions.Open:
 			open = append(open, x)
 		case x.First < 0:
 			markers++
-		case x.State == TransactionCommitted:
+		case x.State == transactions.Committed:
 			committed++
-		case x.State == TransactionAborted:
+		case x.State == transactions.Aborted:
 			aborted++
 		}
 	}
@@ -53,9 +54,9 @@ func transactionsOf(t *testing.T, where string, src Source) (*Log, []Transaction
 
 // requireSameSince checks that a read from an offset on finds what the entire log has there, apart from the facts
 // of each producer's previous marker.
-func requireSameSince(t *testing.T, where string, l *Log, all []Transaction, offset int64) {
+func requireSameSince(t *testing.T, where string, l *Log, all []transactions.Transaction, offset int64) {
 	t.Helper()
-	since := func(list []Transaction) (out []string) {
+	since := func(list []transactions.Transaction) (out []string) {
 		for _, x := range list {
 			if x.Marker >= offset {
 				x.BeforeMs, x.CoordinatorBefore = 0, 0
@@ -67,7 +68,7 @@ func requireSameSince(t *testing.T, where string, l *Log, all []Transaction, off
 		}
 		return out
 	}
-	var got []Transaction
+	var got []transactions.Transaction
 	for x, err := range l.TransactionsSince(t.Context(), offset) {
 		if err != nil {
 			t.Fatalf("%s: %v", where, err)
@@ -135,7 +136,7 @@ func TestTransactionsOfClients(t *testing.T) {
 			t.Errorf("%s: last stable offset %d (cut %t), a consumer saw %d", where, got, cut, lso.LSO)
 		}
 		for _, p := range client.DescribeProducers[src.Partition.Name()] {
-			i := slices.IndexFunc(l.Txns.Open, func(x Transaction) bool { return x.ProducerID == p.ProducerID })
+			i := slices.IndexFunc(l.Txns.Open, func(x transactions.Transaction) bool { return x.ProducerID == p.ProducerID })
 			switch {
 			case (i >= 0) != (p.Start >= 0):
 				t.Errorf("%s: producer %d: open %t, describeProducers: %+v", where, p.ProducerID, i >= 0, p)
@@ -249,7 +250,7 @@ func TestTransactionsBesideKafkasFiles(t *testing.T) {
 }
 
 // The cleaner may have removed the first batches of a transaction, or all.
-func compareIndex(t *testing.T, where string, s *logdir.Segment, all []Transaction, compacted bool) int {
+func compareIndex(t *testing.T, where string, s *logdir.Segment, all []transactions.Transaction, compacted bool) int {
 	t.Helper()
 	if s.TxnIndex == nil {
 		return 0
@@ -260,11 +261,11 @@ func compareIndex(t *testing.T, where string, s *logdir.Segment, all []Transacti
 			if err != nil {
 				t.Fatal(err)
 			}
-			i := slices.IndexFunc(all, func(x Transaction) bool { return x.Marker == e.LastOffset })
+			i := slices.IndexFunc(all, func(x transactions.Transaction) bool { return x.Marker == e.LastOffset })
 			switch {
 			case i < 0:
 				t.Errorf("%s: %s knows of an ABORT marker at %d", where, s.TxnIndex.Name, e.LastOffset)
-			case all[i].State != TransactionAborted || all[i].ProducerID != e.ProducerID:
+			case all[i].State != transactions.Aborted || all[i].ProducerID != e.ProducerID:
 				t.Errorf("%s: %s: %+v, but %+v", where, s.TxnIndex.Name, e, all[i])
 			case all[i].First != e.FirstOffset && !(all[i].First < 0 || all[i].First > e.FirstOffset && compacted):
 				t.Errorf("%s: %s: first offset %d, but %d", where, s.TxnIndex.Name, e.FirstOffset, all[i].First)
@@ -275,7 +276,7 @@ func compareIndex(t *testing.T, where string, s *logdir.Segment, all []Transacti
 	return n
 }
 
-func compareOpen(t *testing.T, where string, f *logdir.File, all []Transaction, compacted bool) (entries, open int) {
+func compareOpen(t *testing.T, where string, f *logdir.File, all []transactions.Transaction, compacted bool) (entries, open int) {
 	t.Helper()
 	read(t, f, func(r rofs.File) {
 		snap, err := segment.ReadSnapshot(r, f.Size)
@@ -284,7 +285,7 @@ func compareOpen(t *testing.T, where string, f *logdir.File, all []Transaction, 
 		}
 		for _, e := range snap.Producers {
 			entries++
-			i := slices.IndexFunc(all, func(x Transaction) bool {
+			i := slices.IndexFunc(all, func(x transactions.Transaction) bool {
 				return x.ProducerID == e.ProducerID && x.First >= 0 && x.First < f.BaseOffset && !x.EndsWithin(f.BaseOffset)
 			})
 			switch {
@@ -382,8 +383,8 @@ func TestTransactionsOfBase(t *testing.T) {
 		}
 		compacted := l.Txns.Gaps > 0
 		for _, a := range want.Aborted {
-			i := slices.IndexFunc(all, func(x Transaction) bool { return x.Marker == a.Last })
-			if i < 0 && !compacted || i >= 0 && (all[i].State != TransactionAborted || all[i].ProducerID != a.Producer || all[i].First != a.First && !compacted) {
+			i := slices.IndexFunc(all, func(x transactions.Transaction) bool { return x.Marker == a.Last })
+			if i < 0 && !compacted || i >= 0 && (all[i].State != transactions.Aborted || all[i].ProducerID != a.Producer || all[i].First != a.First && !compacted) {
 				t.Errorf("%s: no aborted transaction of producer %d at %d–%d", where, a.Producer, a.First, a.Last)
 			}
 		}

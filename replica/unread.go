@@ -12,9 +12,6 @@ import (
 	"kafsck/replica/walk"
 )
 
-// UnreadRange is a part of one segment's .log that a quick read skipped.
-type UnreadRange = logdir.UnreadRange
-
 // UnreadBytes returns how many bytes of the .log files a quick read skipped.
 func (l *Log) UnreadBytes() (bytes int64) {
 	for _, u := range l.Unread {
@@ -39,8 +36,8 @@ func (l *Log) NeedsFullRead() bool { return l.needsFullRead.Load() }
 // BlocksAroundUnread yields all blocks of a log like Blocks, but does not read the ranges of Unread that end at
 // or below an offset. For each such range it yields a single block, which has Summary set and gives the
 // position and length of the range.
-func (l *Log) BlocksAroundUnread(below int64) iter.Seq2[Block, error] {
-	return func(yield func(Block, error) bool) {
+func (l *Log) BlocksAroundUnread(below int64) iter.Seq2[block.Block, error] {
+	return func(yield func(block.Block, error) bool) {
 		from := int64(math.MinInt64)
 		yieldUpTo := func(to int64) bool {
 			for b, err := range l.Blocks(from, to) {
@@ -66,7 +63,7 @@ func (l *Log) BlocksAroundUnread(below int64) iter.Seq2[Block, error] {
 
 // unreadBelow returns a range if it ends at or below an offset, or else nil. If a supplement has a batch next to that
 // offset, it returns the part of the range before that batch, so that the rest of the segment need not be collected.
-func (l *Log) unreadBelow(u UnreadRange, below int64) *UnreadRange {
+func (l *Log) unreadBelow(u logdir.UnreadRange, below int64) *logdir.UnreadRange {
 	if u.To <= below {
 		return &u
 	}
@@ -106,11 +103,11 @@ func (l *Log) startAfterUnread(start walk.Start, from int64) walk.Start {
 
 // checkingUnread wraps the yield function of a walk. next is the offset at which the walk begins, or -1 if that
 // is unknown. The wrapper sets needsFullRead if a block in a skipped range is not what the quick read assumed.
-func (l *Log) checkingUnread(next int64, yield func(*Block) bool) func(*Block) bool {
+func (l *Log) checkingUnread(next int64, yield func(*block.Block) bool) func(*block.Block) bool {
 	if len(l.Unread) == 0 {
 		return yield
 	}
-	return func(b *Block) bool {
+	return func(b *block.Block) bool {
 		i := sort.Search(len(l.Unread), func(i int) bool {
 			u := &l.Unread[i]
 			return u.Segment > b.Segment || u.Segment == b.Segment && u.End() >= b.Position

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
+	"kafsck/replica/anomaly"
 	"kafsck/replica/readfile"
 	"kafsck/segment"
 )
@@ -145,7 +146,7 @@ func filesView(p *logdir.Partition) ([]Source, error) {
 // previous one. Such an overlap appears when a copy contains both the cleaner's output and an original segment.
 func (l *Log) WithoutOverlappingSegment() (src Source, found bool) {
 	for _, a := range l.Anomalies.Kept {
-		if a.Kind == Backwards && a.Position == 0 && a.Segment > 0 && a.Segment < len(l.Segments)-1 {
+		if a.Kind == anomaly.Backwards && a.Position == 0 && a.Segment > 0 && a.Segment < len(l.Segments)-1 {
 			src = l.Source
 			src.Segments = slices.Delete(slices.Clone(l.Segments), a.Segment, a.Segment+1)
 			return src, true

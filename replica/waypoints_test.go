@@ -5,6 +5,7 @@ import (
 
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
+	"kafsck/replica/block"
 )
 
 func TestWaypointsLieBetweenBatches(t *testing.T) {
@@ -20,7 +21,7 @@ func TestWaypointsLieBetweenBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	var want []Waypoint
-	var before Block
+	var before block.Block
 	for b, err := range l.Blocks(0, l.LogEndOffset) {
 		if err != nil {
 			t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/answer/absence"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/report/dumptext"
 )
 
 type noRecordLine struct {
@@ -22,7 +23,7 @@ type noRecordLine struct {
 }
 
 // NoRecord writes why a partition directory has no record at some offsets.
-func (j *JSON) NoRecord(dir *DumpFile, c *absence.Copy, a absence.Absence) {
+func (j *JSON) NoRecord(dir *dumptext.DumpFile, c *absence.Copy, a absence.Absence) {
 	reason, evidence := narrate.Absence(c, a.Cause)
 	l := noRecordLine{Type: "no-record", place: placeOfFile(dir), From: a.From, Reason: string(a.Reason), StillOnDisk: a.StillOnDisk}
 	l.Why = reason + "." + words.Prefixed(" ", evidence)
@@ -52,6 +53,6 @@ type reusedLine struct {
 }
 
 // Reused writes the offsets at which a partition directory has newer records in the place of lost ones.
-func (j *JSON) Reused(dir *DumpFile, r absence.Reuse) {
+func (j *JSON) Reused(dir *dumptext.DumpFile, r absence.Reuse) {
 	j.Line(reusedLine{Type: "reused-offsets", place: placeOfFile(dir), From: r.From, To: r.To, Cause: r.Loss.Cause, Committed: string(r.Loss.Committed)})
 }

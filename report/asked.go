@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -28,7 +28,7 @@ func (j *JSON) comparisons(a *verdict.Asked) {
 		if x.State != nil {
 			l.Leader = atLeast0(x.State.Leader)
 		}
-		if x.Outcome == incident.AskedTruncates {
+		if x.Outcome == model.AskedTruncates {
 			l.TruncatesFrom = &x.From
 		}
 		j.Line(l)

@@ -2,7 +2,8 @@ package report
 
 import (
 	"kafsck/internal/answer/jsonline"
-	"kafsck/repair"
+	"kafsck/repair/carve"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
@@ -153,7 +154,7 @@ func (j *JSON) Carved(file string, x *segment.Carved) {
 }
 
 // Carving writes each probable log with its pieces and holes, the pieces outside any log, and the totals.
-func (j *JSON) Carving(t *repair.Carving) {
+func (j *JSON) Carving(t *carve.Carving) {
 	for i := range t.Logs {
 		l := &t.Logs[i]
 		x := carvedLogLine{Type: "carved-log", Log: l.Number, Partition: text(l.Partition), TopicID: text(l.TopicID), Named: text(l.Named), Dir: l.Dir, From: l.From, To: l.To,
@@ -180,13 +181,13 @@ func (j *JSON) Carving(t *repair.Carving) {
 	j.Line(carvingLine{"carving", t.File, t.Size, text(t.SHA256), s.Read, s.Zeros, s.Holes, s.Unread, t.Batches, t.Messages, t.Again, t.Embedded, t.Cut, t.Lone, t.Loose, t.Amid, t.Snapshots, t.Damaged, s.Untested, atLeast0(s.FirstUntested), t.Unsorted, t.Known})
 }
 
-func (j *JSON) piece(file string, log *int, p *repair.CarvedPiece) {
+func (j *JSON) piece(file string, log *int, p *carve.CarvedPiece) {
 	j.Line(carvedPieceLine{"carved-piece", log, file, p.Pos, p.Len, p.From, p.To, p.Batches, p.Embedded, atLeast0(p.Outer), p.Lone, p.Loose, p.Amid, p.Snapshot})
 }
 
 // CarvedPlan writes the result of a salvage plan. d is nil if the plan was not applied.
-func (j *JSON) CarvedPlan(p *repair.Plan, d *repair.Done) {
-	l := salvageDone{Type: "salvage", Plan: p.ID, Kept: []repair.Dropped{}, Start: []repair.DoneStart{}}
+func (j *JSON) CarvedPlan(p *plan.Plan, d *plan.Done) {
+	l := salvageDone{Type: "salvage", Plan: p.ID, Kept: []plan.Dropped{}, Start: []plan.DoneStart{}}
 	if d != nil {
 		l.Out, l.Files, l.Start = &d.Out, &d.Files, d.Starts
 		l.Kept = append(l.Kept, d.Dropped...)

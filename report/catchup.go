@@ -6,15 +6,17 @@ import (
 
 	"kafsck/broker"
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/jsonline"
+	"kafsck/internal/answer/throttle"
 )
 
 type catchupLine struct {
 	subject
 	Broker          brokerID                `json:"broker"`
 	Dir             *string                 `json:"dir"`
-	State           incident.FollowerState  `json:"state"`
+	State           model.FollowerState     `json:"state"`
 	Leader          brokerID                `json:"leader"`
 	LeaderGuess     bool                    `json:"leaderGuess"`
 	LeaderWhy       string                  `json:"leaderWhy"`
@@ -109,7 +111,7 @@ type throttleInForceLine struct {
 
 // Catchups writes a line for each follower replica, each broker, each partition that cannot be predicted,
 // each throttle in force, and each throttle command.
-func (j *JSON) Catchups(p *incident.CatchupPlan, inForce []incident.ThrottleInForce, v broker.Version) {
+func (j *JSON) Catchups(p *predict.CatchupPlan, inForce []predict.ThrottleInForce, v broker.Version) {
 	for i := range p.Followers {
 		j.Line(catchupOf(&p.Followers[i]))
 	}
@@ -122,17 +124,17 @@ func (j *JSON) Catchups(p *incident.CatchupPlan, inForce []incident.ThrottleInFo
 	for _, x := range inForce {
 		j.Line(throttleInForceLine{"throttle-in-force", x.Layer, x.Entity, x.Name, x.Value})
 	}
-	for _, c := range ThrottleCommands(p, v) {
+	for _, c := range throttle.Commands(p, v) {
 		j.Line(throttleCommandLine{"throttle-command", c.Purpose, c.Layer, c.Entity, c.Words})
 	}
 }
 
-func catchupOf(t *incident.TimedCatchup) catchupLine {
+func catchupOf(t *predict.TimedCatchup) catchupLine {
 	l := catchupLine{subject: jsonline.About("predicted-catchup", t.Partition, t.TopicID), Broker: brokerOf(t.Follower), Dir: text(t.Dir), State: t.State,
 		Leader: brokerOf(t.Leader), LeaderGuess: t.Guess, LeaderWhy: t.LeaderWhy, Then: t.Way, Why: text(t.Why), From: t.FetchFrom, To: max(t.FetchTo, t.FetchFrom),
 		FirstSegment: t.FirstSegment, LogStartOffset: t.Catchup.LogStart, FetchBytes: t.FetchBytes, KeptBytes: t.KeptBytes, CutBytes: t.CutBytes, DeletedBytes: t.DeletedBytes,
 		DeletedSegments: orEmpty(t.DeletedSegments), WriteRate: t.Write}
-	if t.State == incident.FollowerLive || t.State == incident.FollowerFuture {
+	if t.State == model.FollowerLive || t.State == model.FollowerFuture {
 		l.LogEndOffset, l.TruncateTo = &t.LogEnd, &t.TruncateTo
 	}
 	if t.CutByStart.From < t.CutByStart.To {
@@ -144,7 +146,7 @@ func catchupOf(t *incident.TimedCatchup) catchupLine {
 	return l
 }
 
-func catchupTotalOf(p *incident.CatchupPlan, b *incident.BrokerCatchup) catchupTotalLine {
+func catchupTotalOf(p *predict.CatchupPlan, b *predict.BrokerCatchup) catchupTotalLine {
 	l := catchupTotalLine{Type: "predicted-catchup-total", Broker: brokerOf(b.Follower), Moves: b.Moves, AtMost: b.Absent,
 		InSync: b.Replicas[broker.InSync], CatchUp: b.Replicas[broker.CatchUp], Rebuild: b.Replicas[broker.Rebuild], Stuck: b.Replicas[broker.Stuck],
 		Truncated: b.Truncated, NeverCatchUp: b.Never, FetchBytes: b.FetchBytes, CutBytes: b.CutBytes, DeletedBytes: b.DeletedBytes,

@@ -1,7 +1,8 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/verdict"
 )
@@ -32,7 +33,7 @@ type crashEventLine struct {
 }
 
 // crashes writes the times when all in-sync replicas of a partition crashed.
-func (j *JSON) crashes(partition, topicID string, crashes []incident.Crash) {
+func (j *JSON) crashes(partition, topicID string, crashes []model.Crash) {
 	for _, c := range crashes {
 		l := crashLine{subject: jsonline.About("crash", partition, topicID), Processes: processNames(c.Processes), Recorded: c.Recorded,
 			Pending: c.Pending, MayLead: orEmpty(c.MayLead), Leader: atLeast0(c.Leader), LeaderEpoch: atLeast0(c.LeaderEpoch),
@@ -43,7 +44,7 @@ func (j *JSON) crashes(partition, topicID string, crashes []incident.Crash) {
 }
 
 // CrashHistory writes the crashes in the history of a partition.
-func (j *JSON) CrashHistory(p *incident.PartitionHistory) {
+func (j *JSON) CrashHistory(p *history.PartitionHistory) {
 	j.crashes(p.Name, p.TopicID(), p.Crashes)
 }
 
@@ -59,7 +60,7 @@ func crashEventLines(crashes *verdict.Crashes) []crashEventLine {
 	return out
 }
 
-func processNames(list []incident.Process) (names []string) {
+func processNames(list []model.Process) (names []string) {
 	for _, p := range list {
 		names = append(names, p.String())
 	}

@@ -10,22 +10,22 @@ import (
 
 // NewDumpJSON returns a Dump that prints JSON Lines to out. If redact is true, it prints sizes and hashes in place of
 // keys, values and header values.
-func NewDumpJSON(out *JSON, redact bool) Dump {
+func NewDumpJSON(out *JSON, redact bool) dumptext.Dump {
 	if redact {
-		return NewDumpJSONWithValues(out, ValueRedacted)
+		return NewDumpJSONWithValues(out, dumptext.ValueRedacted)
 	}
-	return NewDumpJSONWithValues(out, ValueAuto)
+	return NewDumpJSONWithValues(out, dumptext.ValueAuto)
 }
 
 // NewDumpJSONWithValues is NewDumpJSON for any value format. See [JSON.Record].
-func NewDumpJSONWithValues(out *JSON, values ValueFormat) Dump {
+func NewDumpJSONWithValues(out *JSON, values dumptext.ValueFormat) dumptext.Dump {
 	return &dumpJSON{out: out, values: values}
 }
 
 type dumpJSON struct {
 	out    *JSON
-	values ValueFormat
-	file   DumpFile
+	values dumptext.ValueFormat
+	file   dumptext.DumpFile
 	at     place
 	pos    int64 // position of the last frame
 	// ignored is true if a broker does not read this file.
@@ -36,13 +36,13 @@ type place = jsonline.Place
 
 func (d *dumpJSON) Err() error { return d.out.Err() }
 
-func (d *dumpJSON) File(f *DumpFile) {
+func (d *dumpJSON) File(f *dumptext.DumpFile) {
 	d.ignored = f.Ignored
 	d.file = *f
 	d.at = placeOfFile(f)
 }
 
-func placeOfFile(f *DumpFile) place {
+func placeOfFile(f *dumptext.DumpFile) place {
 	return place{Partition: text(f.Partition), TopicID: text(f.TopicID), Broker: jsonline.BrokerOrNull(f.Broker), File: f.Path}
 }
 
@@ -51,7 +51,7 @@ func (d *dumpJSON) Frame(f *segment.Frame) {
 	d.out.Line(jsonline.FrameOf(d.at, f))
 }
 
-func (d *dumpJSON) Record(r *DumpRecord) { d.out.Record(&d.file, r, d.values, nil) }
+func (d *dumpJSON) Record(r *dumptext.DumpRecord) { d.out.Record(&d.file, r, d.values, nil) }
 
 // undecodedLine says why the remaining records of a batch are missing.
 type undecodedLine struct {
@@ -213,7 +213,7 @@ func (d *dumpJSON) Notes(notes []logdir.Note) { d.out.Notes(notes) }
 
 func (d *dumpJSON) Note(string, ...any) {}
 
-func (d *dumpJSON) Summary(s *DumpSummary) {
+func (d *dumpJSON) Summary(s *dumptext.DumpSummary) {
 	type line struct {
 		Type          string   `json:"type"`
 		ExitCode      int      `json:"exitCode"`

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/checkpoint"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/report/dumptext"
 )
 
@@ -16,14 +16,14 @@ func TestMalformedFiles(t *testing.T) {
 	offsets := []string{"replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "cleaner-offset-checkpoint"}
 	for _, unchecked := range []bool{false, true} {
 		bad := &checkpoint.Malformed{Line: 3, Text: "a\x1bb", Reason: "no number", Unchecked: unchecked}
-		print := map[string]func(Dump){
-			"leader-epoch-checkpoint": func(d Dump) { d.Epochs(&checkpoint.EpochFile{Malformed: bad}) },
-			"partition.metadata":      func(d Dump) { d.PartitionMetadata(&checkpoint.PartitionMetadata{Malformed: bad}) },
-			"meta.properties":         func(d Dump) { d.MetaProperties(&checkpoint.MetaProperties{Malformed: bad}) },
-			"quorum-state":            func(d Dump) { d.QuorumState(&checkpoint.QuorumState{Malformed: bad}) },
+		print := map[string]func(dumptext.Dump){
+			"leader-epoch-checkpoint": func(d dumptext.Dump) { d.Epochs(&checkpoint.EpochFile{Malformed: bad}) },
+			"partition.metadata":      func(d dumptext.Dump) { d.PartitionMetadata(&checkpoint.PartitionMetadata{Malformed: bad}) },
+			"meta.properties":         func(d dumptext.Dump) { d.MetaProperties(&checkpoint.MetaProperties{Malformed: bad}) },
+			"quorum-state":            func(d dumptext.Dump) { d.QuorumState(&checkpoint.QuorumState{Malformed: bad}) },
 		}
 		for _, kind := range offsets {
-			print[kind] = func(d Dump) { d.Offsets(kind, &checkpoint.OffsetFile{Malformed: bad}) }
+			print[kind] = func(d dumptext.Dump) { d.Offsets(kind, &checkpoint.OffsetFile{Malformed: bad}) }
 		}
 		if len(print) != len(dumptext.Consequences) {
 			t.Errorf("%d kinds, %d consequences", len(print), len(dumptext.Consequences))
@@ -34,8 +34,8 @@ func TestMalformedFiles(t *testing.T) {
 				says = dumptext.Consequences[kind][1]
 			}
 			var text, lines bytes.Buffer
-			for _, d := range []Dump{NewDumpText(&text, DumpTextOptions{}), NewDumpJSON(NewJSON(&lines, "dump", ""), false)} {
-				d.File(&DumpFile{Path: kind})
+			for _, d := range []dumptext.Dump{dumptext.NewDumpText(&text, dumptext.DumpTextOptions{}), NewDumpJSON(NewJSON(&lines, "dump", ""), false)} {
+				d.File(&dumptext.DumpFile{Path: kind})
 				f(d)
 			}
 			for _, want := range []string{"MALFORMED: line 3: no number\n", `the line reads "a\x1bb"`, "Kafka refuses the file: " + says} {
@@ -52,10 +52,10 @@ func TestMalformedFiles(t *testing.T) {
 
 // A broker without a known id is its folder's name in JSON, a number otherwise.
 func TestDumpBroker(t *testing.T) {
-	for want, ref := range map[string]*incident.BrokerRef{`"broker":null`: nil, `"broker":7`: {ID: 7, Known: true, Name: "7"}, `"broker":"disk-a"`: {Name: "disk-a"}} {
+	for want, ref := range map[string]*model.BrokerRef{`"broker":null`: nil, `"broker":7`: {ID: 7, Known: true, Name: "7"}, `"broker":"disk-a"`: {Name: "disk-a"}} {
 		var out bytes.Buffer
 		d := NewDumpJSON(NewJSON(&out, "dump", ""), false)
-		d.File(&DumpFile{Path: "x", Broker: ref})
+		d.File(&dumptext.DumpFile{Path: "x", Broker: ref})
 		d.CleanShutdown(&checkpoint.CleanShutdown{})
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %s in %s", want, out.String())

@@ -2,13 +2,14 @@ package report
 
 import (
 	"kafsck/internal/logs/indexrows"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
 // This file prints index files and producer snapshots as JSON Lines. Package indexrows declares
 // their fields.
 
-func (d *dumpJSON) Index(x *DumpIndex) {
+func (d *dumpJSON) Index(x *dumptext.DumpIndex) {
 	d.out.Line(&struct {
 		Type string `json:"type"`
 		place
@@ -16,7 +17,7 @@ func (d *dumpJSON) Index(x *DumpIndex) {
 	}{"index-file", d.at, indexrows.NewFileLine(x.Kind, x.IndexShape)})
 }
 
-func (d *dumpJSON) IndexEntry(e *segment.OffsetEntry, flaw EntryFlaw) {
+func (d *dumpJSON) IndexEntry(e *segment.OffsetEntry, flaw dumptext.EntryFlaw) {
 	d.out.Line(&struct {
 		Type string `json:"type"`
 		place
@@ -24,7 +25,7 @@ func (d *dumpJSON) IndexEntry(e *segment.OffsetEntry, flaw EntryFlaw) {
 	}{"index-entry", d.at, indexrows.NewOffsetLine(e, flaw)})
 }
 
-func (d *dumpJSON) TimeEntry(e *segment.TimeEntry, flaw EntryFlaw) {
+func (d *dumpJSON) TimeEntry(e *segment.TimeEntry, flaw dumptext.EntryFlaw) {
 	d.out.Line(&struct {
 		Type string `json:"type"`
 		place
@@ -48,7 +49,7 @@ func (d *dumpJSON) AbortedTxn(e *segment.AbortedTxn) {
 	}{"aborted-transaction", d.at, indexrows.NewAbortedLine(e)})
 }
 
-func (d *dumpJSON) Snapshot(s *DumpSnapshot) {
+func (d *dumpJSON) Snapshot(s *dumptext.DumpSnapshot) {
 	d.out.Line(&struct {
 		Type string `json:"type"`
 		place

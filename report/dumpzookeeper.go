@@ -7,13 +7,6 @@ import (
 	"kafsck/report/dumptext"
 )
 
-type (
-	// ZooKeeperDump prints ZooKeeper's files. The results of NewDumpText and NewDumpJSON implement it.
-	ZooKeeperDump = dumptext.ZooKeeperDump
-	// NodeData is the content of a ZooKeeper node.
-	NodeData = dumptext.NodeData
-)
-
 // nodeValue is the data of a node. Value is absent unless it was asked for and may be shown.
 type nodeValue struct {
 	Value     *[]byte `json:"value,omitempty"`
@@ -21,12 +14,12 @@ type nodeValue struct {
 	ValueHash string  `json:"valueSha256,omitempty"`
 }
 
-func (d *dumpJSON) nodeValueOf(data NodeData) nodeValue {
+func (d *dumpJSON) nodeValueOf(data dumptext.NodeData) nodeValue {
 	v := nodeValue{ValueSize: len(data.Bytes)}
 	switch {
 	case data.Bytes == nil:
 		v.ValueSize = -1
-	case data.Show && (data.Secret || d.values == ValueRedacted):
+	case data.Show && (data.Secret || d.values == dumptext.ValueRedacted):
 		v.ValueHash = dumptext.Sha256Hex(data.Bytes)
 	case data.Show:
 		v.Value = &data.Bytes
@@ -51,7 +44,7 @@ type zooKeeperOperation struct {
 	nodeValue
 }
 
-func (d *dumpJSON) ZooKeeperTxn(t *zookeeper.Txn, data []NodeData) {
+func (d *dumpJSON) ZooKeeperTxn(t *zookeeper.Txn, data []dumptext.NodeData) {
 	operations := make([]zooKeeperOperation, len(t.Ops))
 	for i := range t.Ops {
 		op := &t.Ops[i]
@@ -77,7 +70,7 @@ func (d *dumpJSON) ZooKeeperTxn(t *zookeeper.Txn, data []NodeData) {
 	}{"zookeeper-transaction", d.at.File, t.Pos, t.Zxid, when, t.TimeMs, sessionID(t.Session), t.Type.String(), t.Failed, operations})
 }
 
-func (d *dumpJSON) ZooKeeperNode(n *zookeeper.Node, data NodeData) {
+func (d *dumpJSON) ZooKeeperNode(n *zookeeper.Node, data dumptext.NodeData) {
 	when, _ := timestamp(n.MtimeMs)
 	d.out.Line(&struct {
 		Type        string  `json:"type"`

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 )
 
@@ -80,7 +80,7 @@ type electionLine struct {
 
 // Epochs writes the leader epochs of a partition, with a line for each directory, each pair of live replicas and each
 // election.
-func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
+func (j *JSON) Epochs(p *model.Partition, e *model.Epochs) {
 	for _, c := range e.Copies {
 		l := epochsLine{Copy: jsonline.AboutCopy("epochs", p, c.Copy), State: string(c.Copy.State),
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset, Ranges: []epochRangeLine{},

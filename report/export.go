@@ -4,6 +4,7 @@ import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/verdict"
 	"kafsck/report/inventory"
+	"kafsck/report/page"
 )
 
 type exportedLine struct {
@@ -54,7 +55,7 @@ type notExportedLine struct {
 }
 
 // NotExported writes a line for a byte range that could not be exported.
-func (j *JSON) NotExported(partition, topicID string, s *ExportSkipped) {
+func (j *JSON) NotExported(partition, topicID string, s *inventory.ExportSkipped) {
 	j.Line(notExportedLine{jsonline.About("not-exported", partition, topicID), brokerOf(s.Broker), s.File, s.Position, s.Length, s.From, s.To, s.Limit, s.Reason})
 }
 
@@ -66,12 +67,12 @@ type missingLine struct {
 }
 
 // Missing writes a line about offsets [from, to) that the log lacks.
-func (j *JSON) Missing(p *ExportedPartition, from, to int64) {
+func (j *JSON) Missing(p *inventory.ExportedPartition, from, to int64) {
 	j.Line(missingLine{jsonline.About("offsets-missing", p.Partition, p.TopicID), brokerOf(p.Broker), from, to})
 }
 
 // Exported writes the line that follows a partition's records.
-func (j *JSON) Exported(p *ExportedPartition) {
+func (j *JSON) Exported(p *inventory.ExportedPartition) {
 	l := exportedLine{subject: jsonline.About("exported", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), State: string(p.State), Dir: p.Dir, Why: p.Why,
 		Output: text(p.File), Records: p.Records, Redacted: p.Redacted, Control: p.Control, States: p.States, Filtered: p.Filtered, Skipped: p.SkippedN, SkippedOf: p.SkippedOf, Tail: p.Tail, BelowStart: p.BelowStart,
 		Missing: p.MissingN, MissingOf: p.MissingOf, Undecided: p.Undecided.Records, Overlaps: p.Overlaps.Records}
@@ -93,12 +94,12 @@ func (j *JSON) Exported(p *ExportedPartition) {
 
 // ExportSummary writes the last JSON line of an export. If redacted is true, no records can be restored from the
 // export.
-func (j *JSON) ExportSummary(exitCode int, list []*ExportedPartition, errors int, redacted bool) {
-	j.ScopedExportSummary(exitCode, list, errors, redacted, new(Scope))
+func (j *JSON) ExportSummary(exitCode int, list []*inventory.ExportedPartition, errors int, redacted bool) {
+	j.ScopedExportSummary(exitCode, list, errors, redacted, new(page.Scope))
 }
 
 // ScopedExportSummary is ExportSummary for an export that may have used a quick read.
-func (j *JSON) ScopedExportSummary(exitCode int, list []*ExportedPartition, errors int, redacted bool, s *Scope) {
+func (j *JSON) ScopedExportSummary(exitCode int, list []*inventory.ExportedPartition, errors int, redacted bool, s *page.Scope) {
 	type line struct {
 		Type       string           `json:"type"`
 		ExitCode   int              `json:"exitCode"`
@@ -141,7 +142,7 @@ type leftOutLine struct {
 }
 
 // LeftOut writes a line for each partition that an export lacks.
-func (j *JSON) LeftOut(e *Export) {
+func (j *JSON) LeftOut(e *inventory.Export) {
 	for _, l := range inventory.LeftOutOf(e) {
 		j.Line(leftOutLine{jsonline.About("left-out", l.Name, l.TopicID), l.Why})
 	}

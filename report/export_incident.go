@@ -1,9 +1,6 @@
 package report
 
-import (
-	"kafsck/internal/formats/receipt"
-	"kafsck/report/inventory"
-)
+import "kafsck/internal/formats/receipt"
 
 type lostPartitionLine struct {
 	Type string `json:"type"`
@@ -29,9 +26,6 @@ func (j *JSON) LostPartition(p *receipt.ExportedPartition) {
 func (j *JSON) RemovedPartition(p *receipt.RemovedPartition) {
 	j.Line(removedPartitionLine{receipt.RemovedPartitionType, *p})
 }
-
-// OtherTopic is a topic that is not exported because the current topic has the same name.
-type OtherTopic = inventory.OtherTopic
 
 func (j *JSON) Confirmation(arguments []string) { j.ConfirmationOf(arguments, 0) }
 

@@ -3,9 +3,10 @@ package report
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/logdir"
+	"kafsck/report/inventory"
 )
 
 type logDirLine struct {
@@ -38,7 +39,7 @@ type unknownLine struct {
 func (j *JSON) LogDirs(c *logdir.Case) {
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
-			l := logDirLine{Type: "log-dir", Broker: brokerOf(incident.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.Name}), Path: d.Path, ClusterID: text(b.ClusterID),
+			l := logDirLine{Type: "log-dir", Broker: brokerOf(model.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.Name}), Path: d.Path, ClusterID: text(b.ClusterID),
 				BrokerSource: text(b.IDSource), CleanShutdown: d.CleanShutdown, Live: d.Live, Complete: !d.Incomplete && !d.Partial, Directories: len(d.Partitions)}
 			if d.Meta != nil {
 				l.DirectoryID = text(d.Meta.DirectoryID)
@@ -90,7 +91,7 @@ type inputFileLine struct {
 }
 
 // InputFile writes a line of the type input-file.
-func (j *JSON) InputFile(f *InputFile) {
+func (j *JSON) InputFile(f *inventory.InputFile) {
 	l := inputFileLine{Type: "input-file", Path: f.Path, SHA256: text(f.SHA256), State: string(f.State), Listed: f.Listed, Was: string(f.Was)}
 	l.PathBytes = jsonline.RawBytes(f.Path)
 	if f.File != nil && f.File.Other != "" {

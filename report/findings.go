@@ -3,14 +3,14 @@ package report
 import (
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 
 // Findings writes the findings of a partition.
-func (j *JSON) Findings(p *incident.Partition) {
+func (j *JSON) Findings(p *model.Partition) {
 	for i := range p.Findings {
 		j.Line(jsonline.PartitionFindingOf(p, &p.Findings[i]))
 	}

@@ -3,7 +3,7 @@ package report
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internaltopic"
 	"kafsck/report/clients"
@@ -155,7 +155,7 @@ type moveLine struct {
 
 // Groups writes which replicas the commits were read from, what could not be decoded, and each group with its
 // positions.
-func (j *JSON) Groups(t *Groups) {
+func (j *JSON) Groups(t *clients.Groups) {
 	for _, p := range slices.Concat(t.Groups.Partitions, t.Groups.Shares.Partitions) {
 		l := offsetsSourceLine{subject: jsonline.About("offsets-source", p.Name(), p.TopicID), Why: p.Why, Copies: len(p.Copies)}
 		if c := p.From; c != nil {
@@ -188,7 +188,7 @@ func (j *JSON) Groups(t *Groups) {
 	}
 }
 
-func (j *JSON) group(v *incident.GroupView) {
+func (j *JSON) group(v *topics.GroupView) {
 	l := groupLine{Type: "group", Group: v.Group, GroupBytes: jsonline.RawBytes(v.Group), Cluster: text(v.Cluster.ID), OffsetsPartition: clients.OffsetsPartition(v.Partition), Positions: v.Live(), Members: []memberLine{}, Commits: v.Commits()}
 	if s := v.State; s != nil {
 		l.Kind, l.State, l.Epoch, l.TargetEpoch = text(string(s.Kind)), text(s.State), atLeast0(s.Epoch), atLeast0(s.TargetEpoch)
@@ -201,7 +201,7 @@ func (j *JSON) group(v *incident.GroupView) {
 	j.Line(l)
 }
 
-func memberOf(m *incident.GroupMember) memberLine {
+func memberOf(m *topics.GroupMember) memberLine {
 	l := memberLine{MemberID: m.ID, InstanceID: text(m.InstanceID), ClientID: m.ClientID, ClientHost: m.ClientHost, Leader: m.Leader, Epoch: atLeast0(m.Epoch),
 		Topics: orEmpty(m.Topics), Regex: text(m.Regex), Assigned: []assignedLine{}}
 
@@ -211,7 +211,7 @@ func memberOf(m *incident.GroupMember) memberLine {
 	return l
 }
 
-func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLine {
+func positionOf(v *topics.GroupView, p *topics.GroupPosition) groupOffsetLine {
 	m := &p.Meeting
 	l := groupOffsetLine{Type: "group-offset", Group: p.Group, GroupBytes: jsonline.RawBytes(p.Group), Cluster: text(v.Cluster.ID), Partition: clients.PartitionName(p.Topic, p.Partition),
 		LeaderEpoch: p.LeaderEpoch, Expired: p.Expired, Deleted: p.Deleted, Transactional: p.Transactional, Pending: p.Pending, ProducerID: atLeast0(p.ProducerID),
@@ -244,7 +244,7 @@ func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLin
 	if p.Share {
 		l.Share, l.OffsetsPartition = true, clients.PartitionName(internaltopic.ShareGroupState.String(), p.OffsetsPartition)
 	}
-	if m.Skip != incident.NoSkip {
+	if m.Skip != topics.NoSkip {
 		l.Skip = &skipLine{string(m.Skip), m.SkipFrom, m.SkipTo}
 	}
 	if s := m.Stop; s.Cause != "" {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/history"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/report/timeline"
 )
@@ -136,7 +136,7 @@ type timelineLine struct {
 
 // MetadataCopies writes the sources of a history: a line for each copy of the metadata, and one for all copies
 // combined.
-func (j *JSON) MetadataCopies(h *incident.History) {
+func (j *JSON) MetadataCopies(h *history.History) {
 	for i := range h.Copies {
 		c := &h.Copies[i]
 		l := metadataCopyLine{Type: "metadata-copy", Cluster: text(h.Cluster.ID), Broker: brokerOf(c.Broker), Dir: c.Dir, From: atLeast0(c.Line.From), To: atLeast0(c.Line.To),
@@ -167,7 +167,7 @@ func (j *JSON) MetadataCopies(h *incident.History) {
 
 // LeadershipChanges writes a line for each change of any partition, in metadata order. A partition's last line gives
 // its current state.
-func (j *JSON) LeadershipChanges(h *incident.History) {
+func (j *JSON) LeadershipChanges(h *history.History) {
 	type place struct {
 		offset           int64
 		partition, index int
@@ -190,7 +190,7 @@ func (j *JSON) LeadershipChanges(h *incident.History) {
 }
 
 // MetadataEvents writes the events other than partition changes, in metadata order.
-func (j *JSON) MetadataEvents(h *incident.History) {
+func (j *JSON) MetadataEvents(h *history.History) {
 	for i := range h.Events {
 		e := &h.Events[i]
 		l := metadataEventLine{Type: "metadata-event", Event: e.Kind, Topic: text(e.Topic), Broker: atLeast0(e.Broker), Resource: text(e.Resource), Name: text(e.Name), Value: e.Value,
@@ -205,7 +205,7 @@ func (j *JSON) MetadataEvents(h *incident.History) {
 }
 
 // UncleanElections writes the unclean elections of a partition and its totals.
-func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
+func (j *JSON) UncleanElections(p *history.PartitionHistory) {
 	for i := range p.Unclean {
 		u := &p.Unclean[i]
 		c := &p.Changes[u.Index]
@@ -227,7 +227,7 @@ func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
 }
 
 // BrokerHistories writes the totals of each broker.
-func (j *JSON) BrokerHistories(h *incident.History) {
+func (j *JSON) BrokerHistories(h *history.History) {
 	for _, b := range h.Brokers {
 		l := brokerHistoryLine{Type: "broker-history", Cluster: text(h.Cluster.ID), Broker: b.ID, Registered: b.Registered, Unregistered: b.Unregistered, Fenced: b.Fenced, Unfenced: b.Unfenced,
 			ControlledShutdowns: b.ControlledStops, FencedMs: b.FencedMs, LeadershipsGained: b.LeaderGained, LeadershipsLost: b.LeaderLost, UncleanlyElected: b.UncleanlyElected,
@@ -240,7 +240,7 @@ func (j *JSON) BrokerHistories(h *incident.History) {
 }
 
 // Timeline writes the rows of a timeline in their order.
-func (j *JSON) Timeline(events []incident.TimelineEvent) {
+func (j *JSON) Timeline(events []history.TimelineEvent) {
 	for _, e := range events {
 		l := timelineLine{Type: "timeline", RawTimeMs: atLeast0(e.RawMs), Clock: text(string(e.Clock)), ClockOf: atLeast0(e.ClockOf), OutOfOrder: e.Backwards, Kind: e.Kind,
 			Partition: text(e.Partition), TopicID: text(e.TopicID), Brokers: brokersOf(e.Brokers), MetadataOffset: atLeast0(e.MetadataOffset), From: atLeast0(e.From), To: atLeast0(e.To),

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/verdict"
 )
@@ -9,10 +9,10 @@ import (
 // knownLossLine has a type of its own, so that programs which alert on loss lines stay quiet.
 type knownLossLine struct {
 	subject
-	Known           incident.KnownState `json:"known"`
-	KnownFrom       string              `json:"knownFrom"`
-	RestoredRecords int64               `json:"restoredRecords"`
-	Loss            jsonline.Loss       `json:"loss"`
+	Known           model.KnownState `json:"known"`
+	KnownFrom       string           `json:"knownFrom"`
+	RestoredRecords int64            `json:"restoredRecords"`
+	Loss            jsonline.Loss    `json:"loss"`
 }
 
 type knownTotalsLine struct {
@@ -24,7 +24,7 @@ type knownTotalsLine struct {
 }
 
 // Known writes those losses and undetermined ranges of a partition that are listed in the --known files.
-func (j *JSON) Known(p *incident.Partition) {
+func (j *JSON) Known(p *model.Partition) {
 	leader := jsonline.BrokerOrNull(p.Ruling.Leader)
 	for i := range p.Known.Losses {
 		k := &p.Known.Losses[i]

@@ -1,7 +1,8 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
@@ -35,7 +36,7 @@ type absentLine struct {
 
 // Leadership writes what would happen with each replica as leader, the best first, then
 // the recommendation.
-func (j *JSON) Leadership(p *incident.Partition) {
+func (j *JSON) Leadership(p *model.Partition) {
 	l := p.Leadership
 	if l == nil {
 		return
@@ -86,7 +87,7 @@ type planConflictLine struct {
 }
 
 // LeaderPlans writes, for each cluster, a single sequence of steps that covers all of its partitions.
-func (j *JSON) LeaderPlans(plans incident.Plans) {
+func (j *JSON) LeaderPlans(plans predict.Plans) {
 	for _, p := range plans {
 		c := p.Course()
 		if !c.Needed() {
@@ -107,7 +108,7 @@ func (j *JSON) LeaderPlans(plans incident.Plans) {
 	}
 }
 
-func partitionNames(list []incident.ElectedPartition) []string {
+func partitionNames(list []predict.ElectedPartition) []string {
 	names := []string{}
 	for _, p := range list {
 		names = append(names, p.Name)

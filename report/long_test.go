@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"kafsck/batch"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -20,7 +21,7 @@ func TestLongValues(t *testing.T) {
 		d := NewDumpJSON(j, false)
 		for range 2 { // what the first one left must not be in the second
 			out.Reset()
-			d.Record(&DumpRecord{Frame: &segment.Frame{Kind: segment.Batch}, Record: &batch.Record{Key: x[0], Value: x[1], Headers: []batch.RecordHeader{{Key: "a", Value: x[2]}, {Key: "b", Value: x[1]}}}})
+			d.Record(&dumptext.DumpRecord{Frame: &segment.Frame{Kind: segment.Batch}, Record: &batch.Record{Key: x[0], Value: x[1], Headers: []batch.RecordHeader{{Key: "a", Value: x[2]}, {Key: "b", Value: x[1]}}}})
 		}
 		var got struct {
 			Key, Value []byte

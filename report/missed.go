@@ -1,25 +1,25 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 )
 
 // missedLine is the part of a divergence that describes a missed tombstone or marker.
 type missedLine struct {
-	Effect       incident.MissedEffect `json:"effect"`
-	Records      int64                 `json:"records"`
-	Ranges       [][2]int64            `json:"ranges"`
-	Keys         []string              `json:"keys"`
-	Gap          [2]int64              `json:"gap"`
-	Pending      bool                  `json:"pending"`
-	MayBeLoss    bool                  `json:"mayBeLoss"`
-	Leads        bool                  `json:"leads"`
-	ShouldLead   brokerID              `json:"shouldLead"`
-	Transactions []int64               `json:"transactions"`
+	Effect       model.MissedEffect `json:"effect"`
+	Records      int64              `json:"records"`
+	Ranges       [][2]int64         `json:"ranges"`
+	Keys         []string           `json:"keys"`
+	Gap          [2]int64           `json:"gap"`
+	Pending      bool               `json:"pending"`
+	MayBeLoss    bool               `json:"mayBeLoss"`
+	Leads        bool               `json:"leads"`
+	ShouldLead   brokerID           `json:"shouldLead"`
+	Transactions []int64            `json:"transactions"`
 }
 
-func missedLineOf(m *incident.Missed) *missedLine {
+func missedLineOf(m *model.Missed) *missedLine {
 	if m == nil {
 		return nil
 	}
@@ -35,7 +35,7 @@ func missedLineOf(m *incident.Missed) *missedLine {
 }
 
 // Missed writes the divergences of the missed tombstones and markers that a verb selects.
-func (j *JSON) Missed(p *incident.Partition, selects func(*incident.Missed) bool) {
+func (j *JSON) Missed(p *model.Partition, selects func(*model.Missed) bool) {
 	for i := range p.Divergences {
 		if d := &p.Divergences[i]; d.Missed != nil && selects(d.Missed) {
 			j.Line(divergenceLineOf(p, d))

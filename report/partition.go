@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/report/diagnosis"
 )
@@ -54,7 +54,7 @@ type candidateLine struct {
 
 // Replicas writes a line for each directory of a partition and one for each set
 // of files put aside in it.
-func (j *JSON) Replicas(p *incident.Partition) {
+func (j *JSON) Replicas(p *model.Partition) {
 	for _, c := range p.Copies {
 		if c.State.IsSetAside() {
 			j.Line(jsonline.SetAsideOf(p, c))
@@ -65,7 +65,7 @@ func (j *JSON) Replicas(p *incident.Partition) {
 }
 
 // Ruling writes which broker leads a partition, and how that is known.
-func (j *JSON) Ruling(p *incident.Partition) {
+func (j *JSON) Ruling(p *model.Partition) {
 	r := &p.Ruling
 	l := rulingLine{subject: jsonline.AboutPartition("ruling", p), Why: r.Why, Guess: r.Guess, Judged: r.Judged, Reason: text(r.Reason),
 		Eligible: orEmpty(r.Eligible), Policy: r.Policy, PolicySource: r.PolicySource, TopicDeleted: r.Removed,
@@ -74,13 +74,13 @@ func (j *JSON) Ruling(p *incident.Partition) {
 }
 
 // Divergences writes how the live replicas of a partition differ.
-func (j *JSON) Divergences(p *incident.Partition) {
+func (j *JSON) Divergences(p *model.Partition) {
 	for i := range p.Divergences {
 		j.Line(divergenceLineOf(p, &p.Divergences[i]))
 	}
 }
 
-func divergenceLineOf(p *incident.Partition, d *incident.Divergence) divergenceLine {
+func divergenceLineOf(p *model.Partition, d *model.Divergence) divergenceLine {
 	l := divergenceLine{subject: jsonline.AboutPartition("divergence", p), Kind: d.Kind, From: d.Start(), To: d.To, CommonEnd: min(d.CommonEnd, d.Start()),
 		EqualFrom: d.EqualFrom, CopiedLater: d.CopiedLater, Missed: missedLineOf(d.Missed)}
 	copies, sides := diagnosis.OrderSides(d)
@@ -88,13 +88,13 @@ func divergenceLineOf(p *incident.Partition, d *incident.Divergence) divergenceL
 		l.Sides[i] = sideLine{Broker: brokerOf(c.Broker), From: sides[i].From, To: sides[i].To, Epochs: orEmpty(sides[i].Epochs)}
 	}
 	if d.Bad >= 0 {
-		l.Side = brokerOf([2]*incident.Copy{d.A, d.B}[d.Bad].Broker)
+		l.Side = brokerOf([2]*model.Copy{d.A, d.B}[d.Bad].Broker)
 	}
 	return l
 }
 
 // Losses writes the losses of a partition. If it has no leader, it writes the losses for each candidate.
-func (j *JSON) Losses(p *incident.Partition) {
+func (j *JSON) Losses(p *model.Partition) {
 	leader := jsonline.BrokerOrNull(p.Ruling.Leader)
 	for i := range p.Losses {
 		j.Line(jsonline.LossOf(p, &p.Losses[i], leader))

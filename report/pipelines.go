@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/txns"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/formats/receipt"
 )
@@ -49,7 +49,7 @@ func (j *JSON) CommittedTransaction(t receipt.CommittedTransaction) {
 }
 
 // PartialTransactions writes the committed transactions that are visible only in part.
-func (j *JSON) PartialTransactions(list []incident.PartialTransaction) {
+func (j *JSON) PartialTransactions(list []txns.PartialTransaction) {
 	for _, t := range list {
 		l := partialTransactionLine{Type: "partial-transaction", Cluster: text(t.Cluster.ID), TransactionalID: text(t.TransactionalID), ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch,
 			Proven: t.Proven}

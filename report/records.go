@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/formats/recordjson"
 	"kafsck/report/dumptext"
@@ -9,9 +9,9 @@ import (
 
 // Record writes the line of a record in a file. ValueRedacted replaces keys and values with sizes and hashes, and
 // ValueText and ValueSchema add them as text. brokers are those that have the record, or nil.
-func (j *JSON) Record(f *DumpFile, r *DumpRecord, values ValueFormat, brokers []incident.BrokerRef) {
-	redact := values == ValueRedacted
-	withText := values == ValueText || values == ValueSchema
+func (j *JSON) Record(f *dumptext.DumpFile, r *dumptext.DumpRecord, values dumptext.ValueFormat, brokers []model.BrokerRef) {
+	redact := values == dumptext.ValueRedacted
+	withText := values == dumptext.ValueText || values == dumptext.ValueSchema
 	if isOrdinaryRecord(r) {
 		line := ordinaryRecordLine(f, r)
 		line.Redact = redact
@@ -39,14 +39,14 @@ func (j *JSON) Record(f *DumpFile, r *DumpRecord, values ValueFormat, brokers []
 }
 
 // isOrdinaryRecord reports whether a record has only the fields of a recordjson.Line, and its line fits in a buffer.
-func isOrdinaryRecord(r *DumpRecord) bool {
+func isOrdinaryRecord(r *dumptext.DumpRecord) bool {
 	isOwn := r.Decoded != nil || r.Why != "" || r.Secret
 	isOwn = isOwn || r.Visibility.MayBeBelowLogStart
 	isIntact := r.Legacy == nil && r.Frame.Damage == nil
 	return !isOwn && isIntact && max(r.Len, int64(len(r.Key)+len(r.Value))) < longValue
 }
 
-func ordinaryRecordLine(f *DumpFile, r *DumpRecord) recordjson.Line {
+func ordinaryRecordLine(f *dumptext.DumpFile, r *dumptext.DumpRecord) recordjson.Line {
 	h := &r.Frame.Batch.Header
 	line := recordjson.Line{
 		Partition: f.Partition, TopicID: f.TopicID, Broker: -1, File: f.Path,
@@ -64,14 +64,14 @@ func ordinaryRecordLine(f *DumpFile, r *DumpRecord) recordjson.Line {
 }
 
 // idOfBroker returns -1 if the id is unknown.
-func idOfBroker(b incident.BrokerRef) int32 {
+func idOfBroker(b model.BrokerRef) int32 {
 	if !b.Known {
 		return -1
 	}
 	return b.ID
 }
 
-func appendBrokers(b []byte, brokers []incident.BrokerRef) []byte {
+func appendBrokers(b []byte, brokers []model.BrokerRef) []byte {
 	if len(brokers) == 0 {
 		return b
 	}

@@ -2,7 +2,8 @@ package report
 
 import (
 	"kafsck/internal/answer/jsonline"
-	"kafsck/repair"
+	"kafsck/repair/epochfile"
+	"kafsck/repair/plan"
 )
 
 type repairInputLine struct {
@@ -30,26 +31,26 @@ type epochRepairLine struct {
 
 type epochEntryLine struct {
 	jsonline.Copy
-	Epoch       int32         `json:"epoch"`
-	StartOffset int64         `json:"startOffset"`
-	Source      repair.Source `json:"source"`
-	Sibling     brokerID      `json:"sibling"`
-	InOld       bool          `json:"inOld"`
-	Said        string        `json:"said"`
+	Epoch       int32            `json:"epoch"`
+	StartOffset int64            `json:"startOffset"`
+	Source      epochfile.Source `json:"source"`
+	Sibling     brokerID         `json:"sibling"`
+	InOld       bool             `json:"inOld"`
+	Said        string           `json:"said"`
 }
 
 type refusedEntryLine struct {
 	jsonline.Copy
-	Epoch       int32         `json:"epoch"`
-	StartOffset int64         `json:"startOffset"`
-	Source      repair.Source `json:"source"`
-	Sibling     brokerID      `json:"sibling"`
-	Why         string        `json:"why"`
+	Epoch       int32            `json:"epoch"`
+	StartOffset int64            `json:"startOffset"`
+	Source      epochfile.Source `json:"source"`
+	Sibling     brokerID         `json:"sibling"`
+	Why         string           `json:"why"`
 }
 
 // RepairedEpochs writes a line about one regenerated file, with its entries and what was refused. written is the file's
 // path below the output directory, or "" if it was not written.
-func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
+func (j *JSON) RepairedEpochs(p *epochfile.EpochPlan, written string) {
 	about := func(lineType string) jsonline.Copy {
 		return jsonline.Copy{Subject: jsonline.About(lineType, p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir}
 	}
@@ -86,27 +87,27 @@ func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 }
 
 // RepairPlan writes the plan as one line.
-func (j *JSON) RepairPlan(p *repair.Plan) { j.Line(p) }
+func (j *JSON) RepairPlan(p *plan.Plan) { j.Line(p) }
 
 // Applied writes what was done as one line.
-func (j *JSON) Applied(d *repair.Done) { j.Line(d) }
+func (j *JSON) Applied(d *plan.Done) { j.Line(d) }
 
 type salvageLine struct {
 	Type string `json:"type"` // "salvaged"
-	*repair.SalvagedPartition
+	*plan.SalvagedPartition
 }
 
 type salvageDone struct {
-	Type  string             `json:"type"` // "salvage"
-	Plan  string             `json:"plan"`
-	Out   *string            `json:"out"` // null if nothing was written
-	Files *repair.DoneFiles  `json:"files"`
-	Kept  []repair.Dropped   `json:"kept"`
-	Start []repair.DoneStart `json:"starts"`
+	Type  string           `json:"type"` // "salvage"
+	Plan  string           `json:"plan"`
+	Out   *string          `json:"out"` // null if nothing was written
+	Files *plan.DoneFiles  `json:"files"`
+	Kept  []plan.Dropped   `json:"kept"`
+	Start []plan.DoneStart `json:"starts"`
 }
 
 // Salvage writes a line for each partition, and a summary line.
-func (j *JSON) Salvage(p *repair.Plan, d *repair.Done) {
+func (j *JSON) Salvage(p *plan.Plan, d *plan.Done) {
 	for i := range p.Salvaged.Partitions {
 		j.Line(salvageLine{"salvaged", &p.Salvaged.Partitions[i]})
 	}

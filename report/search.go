@@ -5,9 +5,6 @@ import (
 	"kafsck/report/dumptext"
 )
 
-// MatchText formats the records that grep has found.
-type MatchText = dumptext.MatchText
-
 // Unsearched is a range of a file in which a search may have missed records.
 type Unsearched struct {
 	Position, Length int64
@@ -26,7 +23,7 @@ type unsearchedLine struct {
 }
 
 // Unsearched writes the line for a range of a file.
-func (j *JSON) Unsearched(f *DumpFile, u Unsearched) {
+func (j *JSON) Unsearched(f *dumptext.DumpFile, u Unsearched) {
 	j.Line(unsearchedLine{"unsearched", placeOfFile(f), u.Position, u.Length, jsonline.AtLeast0(u.From), jsonline.AtLeast0(u.To), u.Why})
 }
 

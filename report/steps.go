@@ -1,10 +1,8 @@
 package report
 
 import (
-	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
-	"kafsck/report/page"
 )
 
 type stepLine struct {
@@ -35,6 +33,3 @@ func (j *JSON) Steps(list steps.List) {
 		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File, s.IsLater, s.Optional, s.Condition, s.Decisions})
 	}
 }
-
-// Commands returns the command formatting that the steps use, for a caller that uses package runbook directly.
-func Commands(p *Paths) runbook.Commands { return page.Commands(p) }

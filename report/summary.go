@@ -77,7 +77,7 @@ type judgedSummaryLine struct {
 }
 
 // Summary ends the JSON output. judged is true if partitions were judged, not only listed.
-func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
+func (j *JSON) Summary(s *page.Scope, exitCode int, judged bool) {
 	j.hotCopies(s.HotCopies)
 	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick), nil, coverageLineOf(page.Covered(s))}}
 	for _, c := range page.Premises(s).Conditions() {

@@ -1,9 +1,10 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/jsonline"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 type lastStableLine struct {
@@ -70,7 +71,7 @@ type markerSide struct {
 
 // Transactions writes the open transactions and the last stable offset of each copy of a partition, followed by the
 // markers that differ between replicas.
-func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
+func (j *JSON) Transactions(p *model.Partition, tx *txns.Transactions) {
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
 		l := lastStableLine{Copy: jsonline.AboutCopy("last-stable", p, c.Copy), DirState: string(c.Copy.State),
@@ -100,12 +101,12 @@ func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 }
 
 // FinishedTransaction writes a transaction that a marker has ended.
-func (j *JSON) FinishedTransaction(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) {
+func (j *JSON) FinishedTransaction(p *model.Partition, c *model.Copy, x *transactions.Transaction, transactionalID string) {
 	j.Line(jsonline.TransactionOf(p, c, x, transactionalID))
 }
 
 // TimedOutTransactions writes the transactions of a partition that ran into their timeout.
-func (j *JSON) TimedOutTransactions(p *incident.Partition, list []incident.TimedOutTransaction) {
+func (j *JSON) TimedOutTransactions(p *model.Partition, list []txns.TimedOutTransaction) {
 	for _, x := range list {
 		l := timeoutLine{subject: jsonline.AboutPartition("transaction-timeout", p), TransactionalID: x.TransactionalID, ProducerID: x.ProducerID,
 			ProducerEpoch: x.ProducerEpoch, From: x.First, To: x.Marker + 1, Records: x.Records, TimeoutMs: x.TimeoutMs}

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
@@ -16,9 +16,9 @@ type (
 	subject  = jsonline.Subject
 )
 
-func brokerOf(b incident.BrokerRef) brokerID         { return jsonline.BrokerOf(b) }
-func brokersOf(refs []incident.BrokerRef) []brokerID { return jsonline.BrokersOf(refs) }
-func text(s string) *string                          { return jsonline.Text(s) }
-func atLeast0[N int32 | int64](n N) *N               { return jsonline.AtLeast0(n) }
-func orEmpty[T any](list []T) []T                    { return jsonline.OrEmpty(list) }
-func timestamp(ms int64) (*string, *int64)           { return jsonline.Timestamp(ms) }
+func brokerOf(b model.BrokerRef) brokerID         { return jsonline.BrokerOf(b) }
+func brokersOf(refs []model.BrokerRef) []brokerID { return jsonline.BrokersOf(refs) }
+func text(s string) *string                       { return jsonline.Text(s) }
+func atLeast0[N int32 | int64](n N) *N            { return jsonline.AtLeast0(n) }
+func orEmpty[T any](list []T) []T                 { return jsonline.OrEmpty(list) }
+func timestamp(ms int64) (*string, *int64)        { return jsonline.Timestamp(ms) }

@@ -3,12 +3,13 @@ package report
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
+	"kafsck/report/page"
 )
 
 type verdictLine struct {
@@ -80,11 +81,11 @@ type undeterminedLine struct {
 func (j *JSON) Verdict(c *verdict.Case) { j.Line(verdictLineOf(c)) }
 
 // VerdictBefore is Verdict for a run that ends with steps. It adds the closing check and the command that goes on.
-func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *Paths) {
+func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *page.Paths) {
 	l := verdictLineOf(c)
 	l.Start = list.Decisions()
-	l.Resume = runbook.Resume(list, Commands(p))
-	if f := Commands(p).Folder; f != nil {
+	l.Resume = runbook.Resume(list, page.Commands(p))
+	if f := page.Commands(p).Folder; f != nil {
 		l.Stated = f.Stated
 	}
 	l.KeepStopped = brokerIDsOf(runbook.KeptStopped(list, c))
@@ -110,7 +111,7 @@ func verdictLineOf(c *verdict.Case) verdictLine {
 }
 
 // Undetermined writes the crashes of a partition, its undetermined ranges, and the detail that would refine its counts.
-func (j *JSON) Undetermined(p *incident.Partition) {
+func (j *JSON) Undetermined(p *model.Partition) {
 	j.crashes(p.Name, p.TopicID, p.Crashes)
 	for _, u := range p.Undetermined {
 		j.Line(undeterminedLine{"undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why, u.Detail, u.Collect})
@@ -120,7 +121,7 @@ func (j *JSON) Undetermined(p *incident.Partition) {
 	}
 }
 
-func (j *JSON) hotCopies(list []incident.HotCopy) {
+func (j *JSON) hotCopies(list []model.HotCopy) {
 	for _, h := range list {
 		j.Line(hotCopyLine{"hot-copy", brokerOf(h.Broker), periodOf(h.FromMs, h.ToMs), h.Proved, h.Why})
 	}
@@ -136,7 +137,7 @@ func periodOf(from, to int64) (p periodFields) {
 	return p
 }
 
-func brokerIDsOf(refs []incident.BrokerRef) []brokerID {
+func brokerIDsOf(refs []model.BrokerRef) []brokerID {
 	out := make([]brokerID, len(refs))
 	for i, b := range refs {
 		out[i] = brokerOf(b)

@@ -9,18 +9,19 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 	"kafsck/tui/batches"
 	"kafsck/tui/files"
 	"kafsck/tui/ui"
 )
 
 // liveCopy is a judged partition and the live copy of a broker.
-func liveCopy(s *sim, name, broker string) (*incident.Partition, *incident.Copy) {
+func liveCopy(s *sim, name, broker string) (*model.Partition, *model.Copy) {
 	s.t.Helper()
 	i := s.app.session.IndexOf(name)
 	if i < 0 {
@@ -211,7 +212,7 @@ func TestMarkersAreExplained(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if x.State != replica.TransactionAborted || found > 8 {
+				if x.State != transactions.Aborted || found > 8 {
 					continue
 				}
 				found++

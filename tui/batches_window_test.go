@@ -22,6 +22,7 @@ import (
 	"kafsck/logdir"
 	"kafsck/tui/batches"
 	"kafsck/tui/files"
+	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
 
@@ -406,7 +407,7 @@ file 00000000000000000000.index hex=0000001f00000200`)
 // bareSim is a browser without inputs, for screens that bring their own.
 func bareSim(t *testing.T, w, h int) *sim {
 	t.Helper()
-	return newSim(t, w, h, func(context.Context) (*Source, error) { return nil, errors.New("no inputs") }).settle()
+	return newSim(t, w, h, func(context.Context) (*state.Source, error) { return nil, errors.New("no inputs") }).settle()
 }
 
 func framesInMemory(s *sim) int { return s.app.top().screen.(interface{ Len() int }).Len() }

@@ -9,6 +9,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
+	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
 
@@ -18,7 +19,7 @@ func TestCrashGivesTheTerminalBack(t *testing.T) {
 	for _, at := range []string{"work", "update", "view"} {
 		st, _ := ui.ThemeNamed("plain")
 		ctx, cancel := context.WithCancel(context.Background())
-		a := newApp(ctx, &Options{Open: func(ctx context.Context) (*Source, error) { <-ctx.Done(); return nil, ctx.Err() }}, st)
+		a := newApp(ctx, &Options{Open: func(ctx context.Context) (*state.Source, error) { <-ctx.Done(); return nil, ctx.Err() }}, st)
 		a.w, a.h = 80, 24
 		l := newListScreen("list", sizes{1})
 		l.work = func(context.Context) any { panic("broken invariant") }

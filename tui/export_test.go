@@ -20,7 +20,7 @@ func opened(t *testing.T, w, h int, dirs ...string) *sim {
 }
 
 func openedWithFolder(t *testing.T, w, h int, newFolder string, dirs ...string) *sim {
-	return newSim(t, w, h, func(ctx context.Context) (*Source, error) {
+	return newSim(t, w, h, func(ctx context.Context) (*state.Source, error) {
 		src, err := openDir(dirs...)(ctx)
 		if err == nil {
 			src.Commands.NewFolder = newFolder
@@ -95,13 +95,13 @@ func RecordLines(t *testing.T, dir string) (lines []string) {
 // LostCells returns the count and the offsets that the table of all partitions has for each one with a loss.
 func LostCells(t *testing.T, dir string) map[string][2]string {
 	// Only with an Opener are the files of kafsck prestart read, as the verb reads them.
-	s := newSim(t, 160, 50, func(context.Context) (*Source, error) {
+	s := newSim(t, 160, 50, func(context.Context) (*state.Source, error) {
 		c, err := logdir.Discover([]string{dir}, logdir.Options{Opener: &logdir.Opener{Context: t.Context()}})
 		if err != nil {
 			return nil, err
 		}
 		inc := incident.Open(c, incident.Options{Compare: true, Files: true, Tell: true, Transactions: true})
-		return &Source{Incident: inc, Findings: inc.Findings(), Quick: true, Close: func() { c.Close() }}, nil
+		return &state.Source{Incident: inc, Findings: inc.Findings(), Quick: true, Close: func() { c.Close() }}, nil
 	}).settle()
 	cells := map[string][2]string{}
 	if len(s.app.session.Refs) == 0 {

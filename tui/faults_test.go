@@ -15,6 +15,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
+	"kafsck/tui/state"
 )
 
 // faulty is a tree of which one operation on one name fails while it is broken.
@@ -24,8 +25,8 @@ type faulty struct {
 	asked    atomic.Bool
 }
 
-func (f *faulty) open(dir string) func(context.Context) (*Source, error) {
-	return func(context.Context) (*Source, error) {
+func (f *faulty) open(dir string) func(context.Context) (*state.Source, error) {
+	return func(context.Context) (*state.Source, error) {
 		whole, err := rofs.Dir(dir)
 		if err != nil {
 			return nil, err
@@ -42,7 +43,7 @@ func (f *faulty) open(dir string) func(context.Context) (*Source, error) {
 			return nil, err
 		}
 		inc := incident.Open(c, incident.Options{Compare: true, Files: true, Tell: true})
-		return &Source{Incident: inc, Findings: inc.Findings(), Close: func() { c.Close() }}, nil
+		return &state.Source{Incident: inc, Findings: inc.Findings(), Close: func() { c.Close() }}, nil
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/fixture"
@@ -21,17 +23,17 @@ import (
 // overview make of it is what is tested.
 func manyPartitions(s *sim, n int) {
 	w := s.app.session
-	cl := &incident.Cluster{}
-	var brokers []incident.BrokerRef
+	cl := &model.Cluster{}
+	var brokers []model.BrokerRef
 	for i := range 100 {
-		brokers = append(brokers, incident.BrokerRef{ID: int32(i), Known: true, Name: fmt.Sprint(i)})
+		brokers = append(brokers, model.BrokerRef{ID: int32(i), Known: true, Name: fmt.Sprint(i)})
 	}
-	refs := make([]incident.Ref, n)
+	refs := make([]reader.Ref, n)
 	for i := range refs {
-		refs[i] = incident.Ref{Name: fmt.Sprintf("topic-%d-%d", i/50, i%50), Topic: fmt.Sprintf("topic-%d", i/50), Number: int32(i % 50), TopicID: fmt.Sprintf("%022d", i/50), Cluster: cl,
-			Brokers: []incident.BrokerRef{brokers[i%100], brokers[(i+1)%100], brokers[(i+2)%100]}}
+		refs[i] = reader.Ref{Name: fmt.Sprintf("topic-%d-%d", i/50, i%50), Topic: fmt.Sprintf("topic-%d", i/50), Number: int32(i % 50), TopicID: fmt.Sprintf("%022d", i/50), Cluster: cl,
+			Brokers: []model.BrokerRef{brokers[i%100], brokers[(i+1)%100], brokers[(i+2)%100]}}
 	}
-	s.send(taskResult{s.app.jobs[0], &state.OpenedCase{Source: &Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, Refs: refs, Brokers: brokers}})
+	s.send(taskResult{s.app.jobs[0], &state.OpenedCase{Source: &state.Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, Refs: refs, Brokers: brokers}})
 	// The judging of nothing has ended; its place is taken by made up stories.
 	s.settle()
 	w.Complete = false
@@ -41,8 +43,8 @@ func manyPartitions(s *sim, n int) {
 		for k := i; k < min(i+1000, n); k++ {
 			chunk = append(chunk, madeUp(refs[k], k))
 			if lost := chunk[len(chunk)-1].Summary.Missing().Totals.Committed.Records; lost > 0 {
-				overall.Add(&incident.Partition{Name: refs[k].Name, Topic: refs[k].Topic, Cluster: cl, Ruling: incident.Ruling{Judged: true},
-					Losses: []incident.Loss{{Records: &lost, Committed: commitment.Yes}}})
+				overall.Add(&model.Partition{Name: refs[k].Name, Topic: refs[k].Topic, Cluster: cl, Ruling: model.Ruling{Judged: true},
+					Losses: []model.Loss{{Records: &lost, Committed: commitment.Yes}}})
 			}
 		}
 		chunk[len(chunk)-1].Verdict = new(overall.Snapshot())
@@ -53,7 +55,7 @@ func manyPartitions(s *sim, n int) {
 }
 
 // madeUp is a judged partition: five notes each, every 1000th has lost records.
-func madeUp(ref incident.Ref, k int) *state.AnalysedPartition {
+func madeUp(ref reader.Ref, k int) *state.AnalysedPartition {
 	sum := &state.Summary{Worst: narrate.LevelNote, Judged: true, Leader: ref.Brokers[0].Name, To: int64(k), Bytes: int64(k) << 10, Findings: 5}
 	for _, b := range ref.Brokers {
 		sum.Cells = append(sum.Cells, state.BrokerCell{Broker: b, Level: narrate.LevelNote, State: replica.Live})

@@ -17,7 +17,7 @@ import (
 func TestQuickVerdictIsVerified(t *testing.T) {
 	dir := fixture.Unpack(t, "epoch-history/stage-c")
 	open := func() *sim {
-		s := newSim(t, 80, 24, func(ctx context.Context) (*Source, error) {
+		s := newSim(t, 80, 24, func(ctx context.Context) (*state.Source, error) {
 			src, err := openDir(dir)(ctx)
 			if err == nil {
 				src.Quick, src.Incident = true, src.Incident.With(func(o *incident.Options) { o.QuickProbeBytes = 1 })

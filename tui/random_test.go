@@ -23,6 +23,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
+	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
 
@@ -121,8 +122,8 @@ type monkey struct {
 type press struct{}
 
 // openSlow opens a tree of which reads take a moment, and one in a thousand fails.
-func openSlow(tree string) func(context.Context) (*Source, error) {
-	return func(context.Context) (*Source, error) {
+func openSlow(tree string) func(context.Context) (*state.Source, error) {
+	return func(context.Context) (*state.Source, error) {
 		fsys, err := rofs.Dir(tree)
 		if err != nil {
 			return nil, err
@@ -144,7 +145,7 @@ func openSlow(tree string) func(context.Context) (*Source, error) {
 			return nil, err
 		}
 		inc := incident.Open(c, incident.Options{Compare: true, Files: true, Tell: true})
-		return &Source{Incident: inc, Findings: inc.Findings(), Bytes: 1 << 26, Close: func() { c.Close(); rofs.Close(fsys) }}, nil
+		return &state.Source{Incident: inc, Findings: inc.Findings(), Bytes: 1 << 26, Close: func() { c.Close(); rofs.Close(fsys) }}, nil
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
 	"kafsck/tui/batches"
+	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
 
@@ -110,26 +111,26 @@ func TestKeyHistoryOnEachReplica(t *testing.T) {
 func TestWhatIsSaved(t *testing.T) {
 	s := newSim(t, 80, 24, openFixture(t, "unclean-election/stage-b")).settle()
 	var name string
-	var got Selection
-	s.app.opt.Export = func(_ context.Context, file string, chosen Selection) (string, error) {
+	var got state.Selection
+	s.app.opt.Export = func(_ context.Context, file string, chosen state.Selection) (string, error) {
 		name, got = file, chosen
 		return "", nil
 	}
 	const partition = "unclean-demo-0"
 	only := []string{partition}
-	record := func(broker string, offset int64) RecordRange {
-		return RecordRange{Partition: partition, Log: "broker-" + broker + "/" + partition + "/00000000000000000000.log", From: offset, To: offset + 1}
+	record := func(broker string, offset int64) state.RecordRange {
+		return state.RecordRange{Partition: partition, Log: "broker-" + broker + "/" + partition + "/00000000000000000000.log", From: offset, To: offset + 1}
 	}
 	for _, c := range []struct {
 		keys, name string
-		want       Selection
+		want       state.Selection
 	}{
-		{"e enter", "lost.jsonl", Selection{Lost: true}},
-		{"r w a . c s v enter", "a.csv", Selection{Lost: true, Topic: "unclean-demo"}},
-		{"enter enter e enter", "lost-unclean-demo-0.jsonl", Selection{Lost: true, Partitions: only}},
-		{"r d e enter", "lost-unclean-demo-0.jsonl", Selection{Lost: true, Partitions: only}},
-		{"r m j m e enter", "marked.jsonl", Selection{Lost: true, Partitions: only, Ranges: []RecordRange{record("1", 100), record("1", 102)}}},
-		{"enter / = o f f s e t = = 1 0 5 enter e enter", "found.jsonl", Selection{Partitions: only, Ranges: []RecordRange{record("1", 105), record("2", 105)}}},
+		{"e enter", "lost.jsonl", state.Selection{Lost: true}},
+		{"r w a . c s v enter", "a.csv", state.Selection{Lost: true, Topic: "unclean-demo"}},
+		{"enter enter e enter", "lost-unclean-demo-0.jsonl", state.Selection{Lost: true, Partitions: only}},
+		{"r d e enter", "lost-unclean-demo-0.jsonl", state.Selection{Lost: true, Partitions: only}},
+		{"r m j m e enter", "marked.jsonl", state.Selection{Lost: true, Partitions: only, Ranges: []state.RecordRange{record("1", 100), record("1", 102)}}},
+		{"enter / = o f f s e t = = 1 0 5 enter e enter", "found.jsonl", state.Selection{Partitions: only, Ranges: []state.RecordRange{record("1", 105), record("2", 105)}}},
 	} {
 		s.keys(strings.Fields(c.keys)...).sees("Saved "+c.name).keys("esc", "O")
 		if name != c.name || !reflect.DeepEqual(got, c.want) {
@@ -140,7 +141,7 @@ func TestWhatIsSaved(t *testing.T) {
 
 func TestARefusedSaveKeepsTheName(t *testing.T) {
 	s := newSim(t, 80, 24, openFixture(t, "unclean-election/stage-b")).settle()
-	s.app.opt.Export = func(_ context.Context, file string, _ Selection) (string, error) {
+	s.app.opt.Export = func(_ context.Context, file string, _ state.Selection) (string, error) {
 		if file == "a.csv" {
 			return "", fs.ErrExist
 		}

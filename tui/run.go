@@ -15,6 +15,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/base/quietterm"
+	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
 
@@ -22,7 +23,7 @@ import (
 type Options struct {
 	// Open finds and opens the inputs; it is called in the background after the first
 	// frame.
-	Open func(ctx context.Context) (*Source, error)
+	Open func(ctx context.Context) (*state.Source, error)
 	// Files, if set, takes the place of Open.
 	Files *Files
 	// Command returns the quoted command line that runs a verb on the same inputs. The extra words go before the paths.
@@ -32,7 +33,7 @@ type Options struct {
 	Save func(name string, write func(io.Writer) error) error
 	// Export writes records to a new file, under the same rules as Save, and returns its report. If Export is nil,
 	// records cannot be saved.
-	Export func(ctx context.Context, name string, chosen Selection) (report string, err error)
+	Export func(ctx context.Context, name string, chosen state.Selection) (report string, err error)
 	// Kafka is the release to predict for. Zero means the one that the files indicate, else the
 	// newest.
 	Kafka broker.Version

@@ -13,6 +13,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
+	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
 
@@ -27,10 +28,10 @@ type sim struct {
 }
 
 // newSim opens the browser on a source; open may be nil for a screen without one.
-func newSim(t testing.TB, w, h int, open func(context.Context) (*Source, error)) *sim {
+func newSim(t testing.TB, w, h int, open func(context.Context) (*state.Source, error)) *sim {
 	t.Helper()
 	if open == nil {
-		open = func(ctx context.Context) (*Source, error) { <-ctx.Done(); return nil, ctx.Err() }
+		open = func(ctx context.Context) (*state.Source, error) { <-ctx.Done(); return nil, ctx.Err() }
 	}
 	st, _ := ui.ThemeNamed("plain")
 	ctx, cancel := context.WithCancel(context.Background())
@@ -44,20 +45,20 @@ func newSim(t testing.TB, w, h int, open func(context.Context) (*Source, error))
 
 // openFixture is Options.Open on a stage of a recording, such as
 // "unclean-election/stage-b".
-func openFixture(t *testing.T, name string) func(context.Context) (*Source, error) {
+func openFixture(t *testing.T, name string) func(context.Context) (*state.Source, error) {
 	t.Helper()
 	recording, stage, _ := strings.Cut(name, "/")
 	return openDir(fixture.Unpack(t, filepath.Join(recording, stage)))
 }
 
-func openDir(dirs ...string) func(context.Context) (*Source, error) {
-	return func(context.Context) (*Source, error) {
+func openDir(dirs ...string) func(context.Context) (*state.Source, error) {
+	return func(context.Context) (*state.Source, error) {
 		c, err := logdir.Discover(dirs, logdir.Options{})
 		if err != nil {
 			return nil, err
 		}
 		inc := incident.Open(c, incident.Options{Compare: true, Files: true, Tell: true})
-		return &Source{Incident: inc, Findings: inc.Findings(), Close: func() { c.Close() }}, nil
+		return &state.Source{Incident: inc, Findings: inc.Findings(), Close: func() { c.Close() }}, nil
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"kafsck/tui/state"
 )
 
 func TestKeysOfTheClusterWorkAmongRecords(t *testing.T) {
@@ -23,7 +25,7 @@ func TestOneHealthyBrokerGetsNoAdvice(t *testing.T) {
 
 func TestBrowserShowsOnlyTheWayWithTheFolder(t *testing.T) {
 	open := openFixture(t, "unclean-election/stage-b")
-	s := newSim(t, 100, 60, func(ctx context.Context) (*Source, error) {
+	s := newSim(t, 100, 60, func(ctx context.Context) (*state.Source, error) {
 		source, err := open(ctx)
 		if err == nil {
 			source.Commands.NewFolder = "incident-1"

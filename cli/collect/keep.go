@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 
 	"kafsck/cli/console"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/files/bundle"
@@ -16,7 +16,7 @@ import (
 
 // KeepRequests returns requests for the records of a partition that a start could destroy or hide, and for the hashes
 // with which an export finds the lost ones among them. Each range has at most limit bytes.
-func KeepRequests(ctx context.Context, p *incident.Partition, limit int64) (list []Request) {
+func KeepRequests(ctx context.Context, p *model.Partition, limit int64) (list []Request) {
 	for _, x := range keep.ToCollect(ctx, p, limit) {
 		wanted := bundle.Range{Partition: p.Name, From: x.From, To: x.To, Detail: bundle.Records}
 		if m := x.Copy.Log.Lacks(x.From, x.To, bundle.Batches); m != nil && !m.Anew {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/testing/scenario"
 )
@@ -16,7 +17,7 @@ func TestKeepRequests(t *testing.T) {
 			change isr=1
 			fence 1 ; leader 2 isr=2
 			replica 1 e0:0..10 ; replica 2 e0:0..5 e1:5..15`, []string{"1 records 5..10", "2 hashes 5..10", "1 hashes 5..10"}},
-	}.Check(t, incident.Options{Running: []int32{2}}, func(p *incident.Partition) (list []string) {
+	}.Check(t, incident.Options{Running: []int32{2}}, func(p *model.Partition) (list []string) {
 		for _, r := range KeepRequests(t.Context(), p, keep.DefaultLimit) {
 			list = append(list, fmt.Sprintf("%s %s %d..%d", r.Broker, r.Detail, r.From, r.To))
 		}

@@ -15,6 +15,7 @@ import (
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
@@ -89,7 +90,7 @@ func (x *collection) collector(src replica.Source) *replica.Collector {
 
 func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, sources []replica.Source, progress replica.Progress) (clean bool, err error) {
 	p, routine := sources[0].Partition, false
-	var skippable []replica.UnreadRange
+	var skippable []logdir.UnreadRange
 	for i, listed := 0, len(sources); i < len(sources); i++ {
 		src := sources[i]
 		c := x.collector(src)
@@ -166,10 +167,10 @@ func (x *collection) readLog(l *bundle.Listing, c *replica.Collector, src replic
 
 // routineAnomalies are the anomalies that any running or killed broker, or compaction, leaves in a
 // log.
-var routineAnomalies = []replica.AnomalyKind{replica.IndexNotTrimmed, replica.IndexStale, replica.TxnIndexBehind, replica.Gap, replica.SegmentGap, replica.FutureTimestamp}
+var routineAnomalies = []anomaly.Kind{anomaly.IndexNotTrimmed, anomaly.IndexStale, anomaly.TxnIndexBehind, anomaly.Gap, anomaly.SegmentGap, anomaly.FutureTimestamp}
 
 func onlyRoutineAnomalies(l *replica.Log) bool {
-	return !l.Anomalies.Any(func(a replica.Anomaly) bool { return !slices.Contains(routineAnomalies, a.Kind) })
+	return !l.Anomalies.Any(func(a anomaly.Anomaly) bool { return !slices.Contains(routineAnomalies, a.Kind) })
 }
 
 // startIsRoutine reports whether a broker start has nothing to repair in the log. The prediction of
@@ -181,11 +182,11 @@ func startIsRoutine(l *replica.Log) bool {
 			return false
 		}
 	}
-	if p.LogDir.CleanShutdown && l.Anomalies.Counts[replica.IndexNotTrimmed]+l.Anomalies.Counts[replica.IndexStale] > 0 {
+	if p.LogDir.CleanShutdown && l.Anomalies.Counts[anomaly.IndexNotTrimmed]+l.Anomalies.Counts[anomaly.IndexStale] > 0 {
 		return false // after a clean shutdown, Kafka trusts these indexes
 	}
-	if l.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.IndexNotTrimmed && a.Segment < len(l.Segments)-1
+	if l.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.IndexNotTrimmed && a.Segment < len(l.Segments)-1
 	}) {
 		return false // retention deletes a closed segment with such a time index, unless the start rebuilds it
 	}

@@ -19,7 +19,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/outfile"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // Stdout is the value of --out that means standard output.
@@ -205,7 +205,7 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 	case a.JSON:
 		j := a.JSONWriter("collect")
 		j.Errors(errs)
-		j.Summary(&report.Scope{Brokers: len(c.Brokers), Replicas: replicas, Bytes: x.bytes(), Errors: len(errs), Quick: quick}, a.Bits, false)
+		j.Summary(&page.Scope{Brokers: len(c.Brokers), Replicas: replicas, Bytes: x.bytes(), Errors: len(errs), Quick: quick}, a.Bits, false)
 		return j.Err()
 	case out == Stdout || a.Quiet:
 		tell(a, "collected %s into %s", what, words.Bytes(size))

@@ -5,7 +5,7 @@ import (
 	"math"
 	"path"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/supplement"
 	"kafsck/internal/base/spans"
@@ -16,7 +16,7 @@ import (
 )
 
 // TailRequests returns requests for all that the verdict, the export and the plan lack of a partition.
-func TailRequests(p *incident.Partition) (list []Request) {
+func TailRequests(p *model.Partition) (list []Request) {
 	for _, r := range supplement.Of(p) {
 		list = append(list, requestOf(r.Copy, r.Range, r.Cut))
 	}
@@ -33,7 +33,7 @@ func MarkerRequests(m *supplement.Markers) (list []Request) {
 	return list
 }
 
-func requestOf(c *incident.Copy, r bundle.Range, cut bool) Request {
+func requestOf(c *model.Copy, r bundle.Range, cut bool) Request {
 	request := Request{Range: r, Broker: c.Broker.Name, Dir: path.Base(c.Dir), State: c.State, First: c.Log.Described(), Cut: cut, holder: c.Log.Partition.LogDir.Broker}
 	if first := c.Log.Partition.Collected; first != nil {
 		request.LogDir = first.LogDir.Source

@@ -9,6 +9,8 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/absence"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
@@ -16,7 +18,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 	"kafsck/serverlog"
 )
@@ -91,7 +93,7 @@ func (d *Dumper) explainAbsent(ctx context.Context, c *logdir.Case, dirs map[*lo
 			d.failed(e.Path, e.Err)
 		}
 	}
-	refs := lists.Filter(inc.Refs(), func(r incident.Ref) bool { return names[r.Name] })
+	refs := lists.Filter(inc.Refs(), func(r reader.Ref) bool { return names[r.Name] })
 	for i, ref := range refs {
 		if i == shownAnswers && !d.JSON {
 			d.out.Note("… and %s with offsets that may lack a record. --partition selects one, and --json has all.", words.Quantity(len(refs)-i, "more partition"))
@@ -106,7 +108,7 @@ func (d *Dumper) explainAbsent(ctx context.Context, c *logdir.Case, dirs map[*lo
 // explainPartition prints each answer once, with the brokers to which it applies.
 func (d *Dumper) explainPartition(ctx context.Context, s *absence.Subject, dirs map[*logdir.Partition]*coverage) {
 	var answers lists.Groups[string, string]
-	copies := lists.Filter(s.Directories(), func(c *incident.Copy) bool { return dirs[c.Log.Partition] != nil })
+	copies := lists.Filter(s.Directories(), func(c *model.Copy) bool { return dirs[c.Log.Partition] != nil })
 	for _, c := range copies {
 		name := c.Broker.Name + words.When(c.State != replica.Live, " ("+string(c.State)+")")
 		for _, text := range d.explainCopy(ctx, s.Copy(c), dirs[c.Log.Partition]) {
@@ -132,7 +134,7 @@ type tally struct {
 func (d *Dumper) explainCopy(ctx context.Context, c *absence.Copy, found *coverage) (answers []string) {
 	owner := ownerOfPartition(c.Log.Partition)
 	// A directory without partition.metadata belongs to the topic that loss names.
-	dir := &report.DumpFile{Path: owner.dir.Dir, Partition: owner.partition, TopicID: cmp.Or(owner.topicID, c.TopicID), Broker: owner.broker}
+	dir := &dumptext.DumpFile{Path: owner.dir.Dir, Partition: owner.partition, TopicID: cmp.Or(owner.topicID, c.TopicID), Broker: owner.broker}
 	answers = d.explainReuse(dir, c)
 	if !d.needsAnswer(c.Log.Partition, found) {
 		return answers
@@ -187,7 +189,7 @@ func (t *tally) join(a absence.Absence) bool {
 	if t.cause.Deletion == nil || a.Deletion == nil {
 		return false
 	}
-	joined := incident.JoinDeletions([]incident.Deletion{*t.cause.Deletion, *a.Deletion})
+	joined := model.JoinDeletions([]model.Deletion{*t.cause.Deletion, *a.Deletion})
 	if len(joined) > 1 || last.To != a.From || t.cause.StillOnDisk != a.StillOnDisk {
 		return false
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/cli/console"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/visibility"
@@ -21,7 +21,7 @@ type Stable struct {
 }
 
 // StableOf returns the stable offsets of a copy.
-func StableOf(p *incident.Partition, c *incident.Copy) Stable {
+func StableOf(p *model.Partition, c *model.Copy) Stable {
 	return stableFrom(FirstServed(p, c), c.Log)
 }
 
@@ -40,7 +40,7 @@ func stableFrom(first int64, log *replica.Log) Stable {
 }
 
 // FirstServed returns the lowest offset that a consumer can get from a copy.
-func FirstServed(p *incident.Partition, c *incident.Copy) int64 {
+func FirstServed(p *model.Partition, c *model.Copy) int64 {
 	extent := p.ExtentOf(c)
 	return max(c.Log.LogStartOffset, extent.HiddenBelow())
 }

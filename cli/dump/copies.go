@@ -15,7 +15,7 @@ import (
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -101,21 +101,21 @@ func (l *valueLog) copyOf(t *target, listing *logdir.Case) *valueCopy {
 }
 
 // valueHit is a record of one copy, as dump would show it.
-type valueHit = search.Hit[*report.DumpRecord]
+type valueHit = search.Hit[*dumptext.DumpRecord]
 
 // copyOutput hands the records of one copy to the merge.
 type copyOutput struct {
 	*valueOutput
-	file *report.DumpFile
+	file *dumptext.DumpFile
 	hit  valueHit
 	// highestOrder limits the order of the records in the current batch.
 	highestOrder int64
 	yield        func(*valueHit) bool
 }
 
-func (c *copyOutput) File(f *report.DumpFile) { c.file = f }
+func (c *copyOutput) File(f *dumptext.DumpFile) { c.file = f }
 
-func (c *copyOutput) Record(r *report.DumpRecord) {
+func (c *copyOutput) Record(r *dumptext.DumpRecord) {
 	*c.hit.Record = records.Record{Record: *r.Record, Frame: r.Frame, Legacy: r.Legacy}
 	c.hit.Order = min(r.Offset, c.highestOrder)
 	c.hit.In = r

@@ -8,7 +8,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/logs/indexrows"
 	"kafsck/query"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // indexDump prints one index file or producer snapshot.
@@ -81,9 +81,9 @@ func (x *indexDump) printHeading() {
 		x.out.Note("  the file's name has no base offset: offsets count from 0")
 	}
 	if x.file.Snapshot != nil {
-		x.out.Snapshot(&report.DumpSnapshot{ProducerSnapshot: x.file.Snapshot, Offset: t.baseOffset})
+		x.out.Snapshot(&dumptext.DumpSnapshot{ProducerSnapshot: x.file.Snapshot, Offset: t.baseOffset})
 	} else {
-		x.out.Index(&report.DumpIndex{Kind: string(t.kind), IndexShape: x.file.Shape})
+		x.out.Index(&dumptext.DumpIndex{Kind: string(t.kind), IndexShape: x.file.Shape})
 	}
 }
 

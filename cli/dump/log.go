@@ -13,7 +13,7 @@ import (
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/search"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -141,8 +141,8 @@ type logDump struct {
 	pastOffsets     bool  // the previous frame was an intact batch after --offsets
 	afterZeros      bool  // the frame that was printed last consisted of zeros
 
-	decoded       report.DumpRecord // reused for each record
-	deferredBatch *segment.Frame    // a batch that is printed only when one of its records matches
+	decoded       dumptext.DumpRecord // reused for each record
+	deferredBatch *segment.Frame      // a batch that is printed only when one of its records matches
 }
 
 // maxPending limits the memory of logDump.pending. When more frames accumulate, they are printed

@@ -7,13 +7,13 @@ import (
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // LogFile is a file of record batches.
 type LogFile struct {
 	*search.File
-	Heading *report.DumpFile
+	Heading *dumptext.DumpFile
 	Dir     *logdir.Partition // nil if unknown
 	// Evidence names the earlier evidence of an incident that has the file. It is "" for any other input.
 	Evidence string

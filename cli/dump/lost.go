@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
@@ -76,7 +76,7 @@ func (d *Dumper) dumpLost(ctx context.Context, in *Inputs, args []string) {
 	d.out.Notes(notes)
 	d.skippedFiles = true
 	type replicaID struct {
-		broker             incident.BrokerRef
+		broker             model.BrokerRef
 		partition, topicID string
 		dir                *logdir.Partition // only if the broker is unknown
 	}

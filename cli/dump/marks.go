@@ -6,6 +6,8 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/records"
@@ -21,11 +23,11 @@ type Marker struct {
 	incidents   map[*logdir.Case]*incident.Incident
 	directories map[*logdir.Case]map[input.PartitionID][]*logdir.Partition
 	// judges tell hanging transactions from open ones. It is nil unless a condition can ask for that, because they read more.
-	judges map[*logdir.Case]*incident.TransactionJudge
+	judges map[*logdir.Case]*txns.TransactionJudge
 
 	// These belong to the log of the last record.
 	log        input.PartitionID
-	partitions map[*logdir.Case][]*incident.Partition
+	partitions map[*logdir.Case][]*model.Partition
 	holders    map[*LogFile]*holder
 	servedFrom map[*logdir.Partition]int64
 	lookups    map[*replica.Log]*visibility.Lookup
@@ -47,7 +49,7 @@ type holder struct {
 func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 	m := &Marker{inputs: in, incidents: map[*logdir.Case]*incident.Incident{}, directories: map[*logdir.Case]map[input.PartitionID][]*logdir.Partition{}}
 	if where.needsTransactions() || in.Options.Committed {
-		m.judges = map[*logdir.Case]*incident.TransactionJudge{}
+		m.judges = map[*logdir.Case]*txns.TransactionJudge{}
 	}
 	m.begin(input.PartitionID{})
 	return m
@@ -184,7 +186,7 @@ func (m *Marker) begin(l input.PartitionID) {
 	m.looseLogs = nil
 	m.loose = map[*logdir.Partition]*holder{}
 	m.servedFrom = map[*logdir.Partition]int64{}
-	m.partitions = map[*logdir.Case][]*incident.Partition{}
+	m.partitions = map[*logdir.Case][]*model.Partition{}
 	m.holders = map[*LogFile]*holder{}
 	m.lookups = map[*replica.Log]*visibility.Lookup{}
 }
@@ -227,19 +229,19 @@ func (m *Marker) holderInDirectory(ctx context.Context, file *LogFile) (found *h
 	return found
 }
 
-func (m *Marker) hangingIn(ctx context.Context, file *LogFile, p *incident.Partition, c *incident.Copy) func(producer, first int64) bool {
+func (m *Marker) hangingIn(ctx context.Context, file *LogFile, p *model.Partition, c *model.Copy) func(producer, first int64) bool {
 	if m.judges == nil {
 		return nil
 	}
 	inputs := m.inputs.CaseOf(file)
 	if m.judges[inputs] == nil {
-		m.judges[inputs] = m.incidents[inputs].TransactionJudge(incident.TransactionOptions{})
+		m.judges[inputs] = m.incidents[inputs].TransactionJudge(txns.TransactionOptions{})
 	}
 	return m.judges[inputs].HangingIn(ctx, p, c)
 }
 
 // servedFor returns the logs that consumers read now. For earlier evidence of an incident, those are in the newest.
-func (m *Marker) servedFor(ctx context.Context, p *incident.Partition, file *LogFile) visibility.Served {
+func (m *Marker) servedFor(ctx context.Context, p *model.Partition, file *LogFile) visibility.Served {
 	if file.Evidence == "" {
 		return p.Served()
 	}
@@ -252,7 +254,7 @@ func (m *Marker) servedFor(ctx context.Context, p *incident.Partition, file *Log
 }
 
 // partitionsIn returns the partitions with the name of the current log. There are several if its topic was created again.
-func (m *Marker) partitionsIn(ctx context.Context, c *logdir.Case) []*incident.Partition {
+func (m *Marker) partitionsIn(ctx context.Context, c *logdir.Case) []*model.Partition {
 	partitions, known := m.partitions[c]
 	if known || c == nil {
 		return partitions

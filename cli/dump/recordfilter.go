@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/logs/visibility"
 	"kafsck/internal/search"
 	"kafsck/query"
-	"kafsck/replica"
+	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
@@ -73,7 +73,7 @@ func (w *RecordFilter) SearchAhead(ctx context.Context, sources []*export.Source
 			continue // A bundle has single batches instead of segments.
 		}
 		var file *search.File
-		s.Select = func(b *replica.Block) ([]int32, bool) {
+		s.Select = func(b *block.Block) ([]int32, bool) {
 			if content := s.Log.Segments[b.Segment].Log; file == nil || file.Content != content {
 				file = &search.File{Log: w.logOfExport(s.At, content.Path), Content: content}
 			}
@@ -95,7 +95,7 @@ func (w *RecordFilter) SearchInTurn(s *export.Source, dropped *int64) {
 	matcher := w.search.Matcher()
 	var frame segment.Frame
 	var log search.Log
-	s.Select = func(b *replica.Block) ([]int32, bool) {
+	s.Select = func(b *block.Block) ([]int32, bool) {
 		raw, err := s.Log.ReadBlock(b, frame.Raw)
 		if err != nil {
 			return nil, false // The source meets the error too.

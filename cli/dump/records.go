@@ -12,7 +12,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/logs/records"
 	"kafsck/internal/search"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -152,7 +152,7 @@ func (l *logDump) failIfStrict(offset int64, why string) {
 }
 
 // decodeRecord decodes a record of a log of the given kind, if Kafka wrote it for itself.
-func decodeRecord(rec *report.DumpRecord, kind Kind) {
+func decodeRecord(rec *dumptext.DumpRecord, kind Kind) {
 	dumprecord.Decode(rec, kind == kindMetadata, topicDecoders[kind])
 }
 

@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // mayHaveLost reports whether a partition was ever without a leader or elected one uncleanly, or whether only other copies
@@ -29,7 +29,7 @@ func mayHaveLost(inc *incident.Incident, dir *logdir.Partition) bool {
 }
 
 // explainReuse writes the JSON lines on the offsets that had other records before, or returns them as text.
-func (d *Dumper) explainReuse(dir *report.DumpFile, c *absence.Copy) (answers []string) {
+func (d *Dumper) explainReuse(dir *dumptext.DumpFile, c *absence.Copy) (answers []string) {
 	for _, r := range c.Reused(d.Offsets.First, min(d.Offsets.Last, math.MaxInt64-1)+1) {
 		if j := d.unsearched.JSON; j != nil {
 			j.Reused(dir, r)

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/search"
 	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/serverlog"
 )
 
@@ -55,7 +56,7 @@ func (o *Options) selective() bool {
 
 // Run prints the files and directories in args.
 func Run(ctx context.Context, a *console.App, args []string, opt *Options) error {
-	decode := opt.Values == ValueFormat(report.ValueSchema)
+	decode := opt.Values == ValueFormat(dumptext.ValueSchema)
 	needsRecords := decode || opt.OnlyValues || opt.picksRecords()
 	opt.Records = opt.Records || needsRecords
 	where, err := newWhereFilter(opt)
@@ -91,11 +92,11 @@ func New(a *console.App, opt *Options) *Dumper {
 		d.out = d.values
 	case a.JSON && !a.Quiet:
 		d.unsearched.JSON = a.JSONWriter("dump")
-		d.out = report.NewDumpJSONWithValues(d.unsearched.JSON, report.ValueFormat(opt.Values))
+		d.out = report.NewDumpJSONWithValues(d.unsearched.JSON, dumptext.ValueFormat(opt.Values))
 	default:
 		const fullRow = 120
 		isNarrow := !opt.Full && console.IsTerminal(a.RawOut) && words.Width() < fullRow
-		d.out = report.NewDumpText(a.Output(), report.DumpTextOptions{Values: report.ValueFormat(opt.Values), Full: opt.Full, Narrow: isNarrow})
+		d.out = dumptext.NewDumpText(a.Output(), dumptext.DumpTextOptions{Values: dumptext.ValueFormat(opt.Values), Full: opt.Full, Narrow: isNarrow})
 	}
 	return d
 }
@@ -167,15 +168,15 @@ func (d *Dumper) Finish(ctx context.Context) error {
 }
 
 // ValueFormat is the value of --value-format.
-type ValueFormat report.ValueFormat
+type ValueFormat dumptext.ValueFormat
 
 func (f *ValueFormat) String() string { return string(*f) }
 
 func (f *ValueFormat) Type() string { return "format" }
 
 func (f *ValueFormat) Set(s string) error {
-	if s = parse.Word(s); !slices.Contains(report.ValueFormats, report.ValueFormat(s)) {
-		return fmt.Errorf("want %s", words.Join(report.ValueFormats, ", "))
+	if s = parse.Word(s); !slices.Contains(dumptext.ValueFormats, dumptext.ValueFormat(s)) {
+		return fmt.Errorf("want %s", words.Join(dumptext.ValueFormats, ", "))
 	}
 	*f = ValueFormat(s)
 	return nil

@@ -14,7 +14,7 @@ import (
 	"kafsck/internal/formats/registry"
 	"kafsck/internal/search"
 	"kafsck/query"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // Schemas decodes keys and values for one run, and counts the failures. A nil Schemas decodes nothing.
@@ -57,7 +57,7 @@ func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, path
 
 // decode decodes the key and value of a record. It skips the records of internal topics, which
 // start with a version number that looks like a schema id.
-func (s *Schemas) decode(partition string, r *report.DumpRecord) registry.Record {
+func (s *Schemas) decode(partition string, r *dumptext.DumpRecord) registry.Record {
 	if s == nil || r.Decoded != nil || r.Why != "" {
 		return registry.Record{}
 	}
@@ -65,7 +65,7 @@ func (s *Schemas) decode(partition string, r *report.DumpRecord) registry.Record
 }
 
 // attach decodes a record that is about to be written, and returns the reason if that fails.
-func (s *Schemas) attach(partition string, r *report.DumpRecord) (failure string) {
+func (s *Schemas) attach(partition string, r *dumptext.DumpRecord) (failure string) {
 	if s == nil || !s.show {
 		return ""
 	}
@@ -154,8 +154,8 @@ func (s *Schemas) logAt(at query.Place, decoder Kind) search.Log {
 	return log
 }
 
-func dumpRecordOf(r *export.Record) report.DumpRecord {
-	rec := report.DumpRecord{Frame: r.Origin.Frame, Record: r.Origin.Record, TimestampType: r.TimestampType, Legacy: r.Origin.Legacy}
+func dumpRecordOf(r *export.Record) dumptext.DumpRecord {
+	rec := dumptext.DumpRecord{Frame: r.Origin.Frame, Record: r.Origin.Record, TimestampType: r.TimestampType, Legacy: r.Origin.Legacy}
 	decodeRecord(&rec, decoderOf(parse.Topic(r.Partition)))
 	return rec
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/search"
 	"kafsck/logdir"
@@ -50,7 +50,7 @@ func (s *Selectors) Limit() int64 { return int64(max(s.First, s.Last)) }
 func (s *Selectors) picksRecords() bool { return s.Limit() > 0 || s.Committed || s.Lost }
 
 // SelectsBroker applies --broker ID. b is nil if nothing shows the broker.
-func (s *Selectors) SelectsBroker(b *incident.BrokerRef) bool {
+func (s *Selectors) SelectsBroker(b *model.BrokerRef) bool {
 	return len(s.Brokers) == 0 || (b != nil && b.In(s.Brokers))
 }
 

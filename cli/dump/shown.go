@@ -6,7 +6,7 @@ import (
 	"kafsck/cli/console"
 	"kafsck/internal/base/metalog"
 	"kafsck/internal/logs/ownlog"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // recognise returns the format of one of Kafka's own logs if only the content of a copied segment shows it, and otherwise kindNone.
@@ -27,5 +27,5 @@ func (o *Options) IsForPeople(a *console.App) bool { return o.Values.ShowsText()
 
 // ShowsText reports whether the format is one for reading, and not an encoding of the stored bytes.
 func (f ValueFormat) ShowsText() bool {
-	return slices.Contains([]report.ValueFormat{report.ValueAuto, report.ValueText, report.ValueSchema}, report.ValueFormat(f))
+	return slices.Contains([]dumptext.ValueFormat{dumptext.ValueAuto, dumptext.ValueText, dumptext.ValueSchema}, dumptext.ValueFormat(f))
 }

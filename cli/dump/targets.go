@@ -11,7 +11,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -20,7 +20,7 @@ import (
 	"kafsck/logdir"
 	"kafsck/query"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // Dumper decodes files one after the other.
@@ -28,7 +28,7 @@ type Dumper struct {
 	*console.App
 	*Options
 	*totals
-	out report.Dump
+	out dumptext.Dump
 
 	schemas *Schemas
 	where   *whereFilter // nil without --where
@@ -50,7 +50,7 @@ type Dumper struct {
 
 // totals is what a run has found so far.
 type totals struct {
-	sum            report.DumpSummary
+	sum            dumptext.DumpSummary
 	printedAnyFile bool  // the heading of at least one file has been printed
 	searched       int64 // records
 	unsearched     Unsearched
@@ -104,8 +104,8 @@ func (t *target) place() query.Place {
 	return at
 }
 
-func (t *target) heading(size int64) *report.DumpFile {
-	return &report.DumpFile{Path: t.path, Size: size, Partition: t.owner.partition, TopicID: t.owner.topicID, Broker: t.owner.broker, Ignored: t.ignored()}
+func (t *target) heading(size int64) *dumptext.DumpFile {
+	return &dumptext.DumpFile{Path: t.path, Size: size, Partition: t.owner.partition, TopicID: t.owner.topicID, Broker: t.owner.broker, Ignored: t.ignored()}
 }
 
 // ignored reports whether a broker would ignore the file as an unfinished write.
@@ -116,7 +116,7 @@ type fileOwner struct {
 	partition string // such as "orders-0"; empty if unknown or if the file belongs to no partition
 	topicID   string
 	dir       *logdir.Partition // nil if unknown
-	broker    *incident.BrokerRef
+	broker    *model.BrokerRef
 	decoder   Kind // the format of the partition's records; kindNone for a user topic
 }
 
@@ -233,7 +233,7 @@ func (in *Inputs) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fil
 		return fileOwner{}
 	}
 	if m := checkpoint.ParseMetaProperties(b); m.HasNodeID {
-		return fileOwner{broker: &incident.BrokerRef{ID: m.NodeID, Known: true, Name: strconv.Itoa(int(m.NodeID))}}
+		return fileOwner{broker: &model.BrokerRef{ID: m.NodeID, Known: true, Name: strconv.Itoa(int(m.NodeID))}}
 	}
 	return fileOwner{}
 }
@@ -263,11 +263,11 @@ func ownerOfPartition(p *logdir.Partition) fileOwner {
 	return o
 }
 
-func brokerRef(b *logdir.Broker) *incident.BrokerRef {
+func brokerRef(b *logdir.Broker) *model.BrokerRef {
 	if b == nil {
 		return nil
 	}
-	return &incident.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.String()}
+	return &model.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.String()}
 }
 
 // DumpCase decodes all files of a known kind in the discovered directories.

@@ -5,6 +5,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/search"
 	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // maxNamedGaps is the number of gaps that the text names. JSON has all of them.
@@ -20,7 +21,7 @@ type Unsearched struct {
 }
 
 // Add records a gap in a file.
-func (u *Unsearched) Add(f *report.DumpFile, g search.Gap) {
+func (u *Unsearched) Add(f *dumptext.DumpFile, g search.Gap) {
 	u.Bytes += g.Length
 	u.count++
 	if len(u.first) < maxNamedGaps {

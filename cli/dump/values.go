@@ -13,7 +13,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -29,11 +29,11 @@ func (o *Options) omitsValuesOf(p *logdir.Partition) bool {
 // valueOutput is the output of --format value. It writes one value as it is stored, and several with a line feed after each.
 // What the text would show beside them goes to standard error.
 type valueOutput struct {
-	report.Dump // discards everything
-	app         *console.App
-	out         io.Writer
-	terminal    *visible.Writer // nil unless out is a terminal
-	err         error
+	dumptext.Dump // discards everything
+	app           *console.App
+	out           io.Writer
+	terminal      *visible.Writer // nil unless out is a terminal
+	err           error
 
 	written, null, secret, withheld, differing, markers int64
 
@@ -42,7 +42,7 @@ type valueOutput struct {
 }
 
 func newValueOutput(a *console.App) *valueOutput {
-	v := &valueOutput{Dump: report.NewDumpText(io.Discard, report.DumpTextOptions{}), app: a, out: a.Stdout}
+	v := &valueOutput{Dump: dumptext.NewDumpText(io.Discard, dumptext.DumpTextOptions{}), app: a, out: a.Stdout}
 	if console.IsTerminal(a.RawOut) {
 		v.terminal = &visible.Writer{Out: a.Stdout}
 		v.out = v.terminal
@@ -97,7 +97,7 @@ func (v *valueOutput) Note(format string, args ...any) {
 	}
 }
 
-func (v *valueOutput) Summary(s *report.DumpSummary) {
+func (v *valueOutput) Summary(s *dumptext.DumpSummary) {
 	if v.written > 1 || (v.terminal != nil && v.written > 0) {
 		v.write([]byte("\n"))
 	}

@@ -12,7 +12,7 @@ import (
 	"kafsck/internal/logs/indexrows"
 	"kafsck/internal/search"
 	"kafsck/query"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -63,7 +63,7 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 	}
 	keys := newKeySet(opt.Keys)
 	compile := func(expression string, kinds []*query.Kind) (*query.Condition, error) {
-		return query.CompileWithKeys(expression, keys.searched, kinds, opt.Values == ValueFormat(report.ValueBase64))
+		return query.CompileWithKeys(expression, keys.searched, kinds, opt.Values == ValueFormat(dumptext.ValueBase64))
 	}
 	c, err := compile(string(opt.Where), dumpedKinds(opt.Records))
 	if err != nil && !opt.Records {
@@ -249,7 +249,7 @@ func (w *whereFilter) skippedKinds() (list []string) {
 
 // printSkipped notes the lines that the expression could not be applied to. Nobody who looks for records expects
 // other kinds of lines.
-func (w *whereFilter) printSkipped(out report.Dump) {
+func (w *whereFilter) printSkipped(out dumptext.Dump) {
 	if w == nil {
 		return
 	}

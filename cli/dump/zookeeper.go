@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/zookeeper"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -46,7 +46,7 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 	d.sum.Bytes += f.Size
 	d.readAnyIndex = true // the entries are not batches
 	d.printFileName(t, f.Size)
-	out := d.out.(report.ZooKeeperDump)
+	out := d.out.(dumptext.ZooKeeperDump)
 	selects := func(pos, zxid, timeMs int64) bool {
 		return d.Positions.Contains(pos) && d.Offsets.Contains(zxid) && d.Times.Contains(timeMs)
 	}
@@ -54,7 +54,7 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 	var err error
 	if t.kind == kindZooKeeperLog {
 		var log zookeeper.Log
-		var data []report.NodeData
+		var data []dumptext.NodeData
 		log, err = zookeeper.ReadLog(f, func(txn *zookeeper.Txn) bool {
 			if selects(txn.Pos, txn.Zxid, txn.TimeMs) {
 				data = data[:0]
@@ -93,6 +93,6 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 	}
 }
 
-func (d *Dumper) nodeData(path, data []byte) report.NodeData {
-	return report.NodeData{Bytes: data, Show: d.Records, Secret: d.Records && zkstate.HoldsSecret(path, data)}
+func (d *Dumper) nodeData(path, data []byte) dumptext.NodeData {
+	return dumptext.NodeData{Bytes: data, Show: d.Records, Secret: d.Records && zkstate.HoldsSecret(path, data)}
 }

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/logs/framing"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // pipeline formats records on all cores. Batches are gathered into chunks, workers format each chunk
@@ -38,7 +38,7 @@ type chunk struct {
 	runs    []offsetRun // the offsets of the records of all batches, in order
 
 	text         bytes.Buffer
-	out          *report.Kafka
+	out          *dumptext.Kafka
 	decompressor *batch.Decompressor
 	failed       bool
 	done         chan struct{}
@@ -89,7 +89,7 @@ func (x *pipeline) fresh() *chunk {
 		return part
 	}
 	part := &chunk{raw: make([]byte, 0, chunkBytes), decompressor: batch.NewDecompressor(chunkDecompressLimit), done: make(chan struct{}, 1)}
-	part.out = report.NewKafka(&part.text, x.l.Options())
+	part.out = dumptext.NewKafka(&part.text, x.l.Options())
 	return part
 }
 

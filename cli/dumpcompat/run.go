@@ -17,7 +17,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/rofs"
 	"kafsck/internaltopic"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
 
@@ -45,19 +45,19 @@ const DecoderPackage = "org.apache.kafka.tools.api."
 const oldDecoderPackage = "kafka.serializer."
 
 // printerOptions validates the flags and converts them for report.Kafka.
-func (k *Options) printerOptions() (report.KafkaOptions, error) {
-	opt := report.KafkaOptions{SkipMetadata: k.SkipMetadata}
+func (k *Options) printerOptions() (dumptext.KafkaOptions, error) {
+	opt := dumptext.KafkaOptions{SkipMetadata: k.SkipMetadata}
 	for _, c := range []struct {
 		class, flag string
-		to          *report.KafkaDecoder
+		to          *dumptext.KafkaDecoder
 	}{{k.KeyDecoder, "key-decoder-class", &opt.Parser.Key}, {k.ValueDecoder, "value-decoder-class", &opt.Parser.Value}} {
 		name, isKafkas := strings.CutPrefix(c.class, DecoderPackage)
 		if !isKafkas {
 			name, isKafkas = strings.CutPrefix(c.class, oldDecoderPackage)
 		}
-		d := report.KafkaDecoder(name)
-		if !slices.Contains(report.KafkaDecoders, d) || !isKafkas {
-			return opt, exit.Usagef("--%s %s: kafsck does not have this class", c.flag, c.class).Hint("it has %s", DecoderPackage+words.Join(report.KafkaDecoders, ", "+DecoderPackage))
+		d := dumptext.KafkaDecoder(name)
+		if !slices.Contains(dumptext.KafkaDecoders, d) || !isKafkas {
+			return opt, exit.Usagef("--%s %s: kafsck does not have this class", c.flag, c.class).Hint("it has %s", DecoderPackage+words.Join(dumptext.KafkaDecoders, ", "+DecoderPackage))
 		}
 		*c.to = d
 	}
@@ -88,7 +88,7 @@ func (k *Options) printerOptions() (report.KafkaOptions, error) {
 type dumper struct {
 	a *console.App
 	k *Options
-	*report.Kafka
+	*dumptext.Kafka
 	deep bool
 	path string // the file that is being printed, as the user named it
 	name string // the last element of path
@@ -117,8 +117,8 @@ func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 		terminal = &visible.Writer{Out: w}
 		w = terminal
 	}
-	d := &dumper{a: a, k: k, Kafka: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
-	if opt.Contents && (opt.Parser.Key == report.DefaultDecoder || opt.Parser.Value == report.DefaultDecoder) {
+	d := &dumper{a: a, k: k, Kafka: dumptext.NewKafka(w, opt), deep: k.Deep || opt.Contents}
+	if opt.Contents && (opt.Parser.Key == dumptext.DefaultDecoder || opt.Parser.Value == dumptext.DefaultDecoder) {
 		d.warn("DefaultDecoder: kafka-dump-log prints where the bytes lie in its memory, kafsck prints them in base64")
 	}
 	for _, name := range names {

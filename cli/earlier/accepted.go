@@ -5,7 +5,7 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/exit"
 )
 
@@ -29,7 +29,7 @@ func (e *Evidence) hasTopic(pattern string) bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(e.Newest.Clusters, func(cl *incident.Cluster) bool {
+	return slices.ContainsFunc(e.Newest.Clusters, func(cl *model.Cluster) bool {
 		return cl.State != nil && len(cl.State.TopicByName(pattern)) > 0
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -39,7 +40,7 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 	}
 	e.first = earlier[0]
 	e.losses = &lossLog{gone: &x.Permanent, version: e.App.Version}
-	accepts := func(_ int, old *incident.Partition, _ *closing.Gap) bool { return e.Request.Accepts(old.Topic) }
+	accepts := func(_ int, old *model.Partition, _ *closing.Gap) bool { return e.Request.Accepts(old.Topic) }
 	if e.Request.Folder != nil {
 		accepts = e.Request.Folder.Accepts
 	}
@@ -53,12 +54,12 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 		Memo:        e.Request.Folder.Memo(),
 		Version:     e.App.Version,
 		Skips:       verdict.IsInternal,
-		Judged: func(p *incident.Partition) {
+		Judged: func(p *model.Partition) {
 			e.losses.add(p)
 			x.Earlier.Add(p)
 			exposure.Add(p)
 			if !verdict.IsInternal(p.Topic) && !e.Request.Accepts(p.Topic) {
-				keepsSome = keepsSome || slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() })
+				keepsSome = keepsSome || slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() })
 			}
 		},
 		Finished: func() {

@@ -12,10 +12,12 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestMain(m *testing.M) { os.Exit(fixture.Main(m)) }
@@ -24,20 +26,20 @@ func TestDropFinishedResets(t *testing.T) {
 	const sinceMs, resetTo = 1000, 50
 	for _, c := range []struct {
 		name                      string
-		commit                    incident.Commit
+		commit                    topics.Commit
 		afterCrash, afterAdoption int // how many resets remain
 	}{
-		{"the group is still ahead", incident.Commit{Group: "g", CommitMs: sinceMs - 1, Offset: resetTo + 1}, 1, 1},
-		{"it has committed since", incident.Commit{Group: "g", CommitMs: sinceMs, Offset: resetTo + 1}, 0, 0},
-		{"it is not ahead", incident.Commit{Group: "g", CommitMs: sinceMs - 1, Offset: resetTo}, 0, 1},
-		{"its position was deleted", incident.Commit{Group: "g", CommitMs: sinceMs - 1, Offset: -1, Deleted: true}, 0, 1},
-		{"only another group has committed", incident.Commit{Group: "other", CommitMs: sinceMs, Offset: resetTo + 1}, 0, 1},
+		{"the group is still ahead", topics.Commit{Group: "g", CommitMs: sinceMs - 1, Offset: resetTo + 1}, 1, 1},
+		{"it has committed since", topics.Commit{Group: "g", CommitMs: sinceMs, Offset: resetTo + 1}, 0, 0},
+		{"it is not ahead", topics.Commit{Group: "g", CommitMs: sinceMs - 1, Offset: resetTo}, 0, 1},
+		{"its position was deleted", topics.Commit{Group: "g", CommitMs: sinceMs - 1, Offset: -1, Deleted: true}, 0, 1},
+		{"only another group has committed", topics.Commit{Group: "other", CommitMs: sinceMs, Offset: resetTo + 1}, 0, 1},
 	} {
-		p := &repair.Plan{
-			AfterCrash: &repair.AfterCrash{Resets: []repair.GroupReset{{Group: "g", Topic: "orders", Offset: resetTo}}},
-			Adopted:    &repair.Adopted{Topics: []repair.AdoptedTopic{{Name: "orders", Positions: []repair.Position{{Group: "g", Offset: resetTo}}}}},
+		p := &plan.Plan{
+			AfterCrash: &plan.AfterCrash{Resets: []plan.GroupReset{{Group: "g", Topic: "orders", Offset: resetTo}}},
+			Adopted:    &plan.Adopted{Topics: []plan.AdoptedTopic{{Name: "orders", Positions: []plan.Position{{Group: "g", Offset: resetTo}}}}},
 		}
-		DropFinishedResets(p, sinceMs, func(string, int32) []incident.Commit { return []incident.Commit{c.commit} })
+		DropFinishedResets(p, sinceMs, func(string, int32) []topics.Commit { return []topics.Commit{c.commit} })
 		afterCrash, afterAdoption := len(p.AfterCrash.Resets), len(p.Adopted.Topics[0].Positions)
 		if afterCrash != c.afterCrash || afterAdoption != c.afterAdoption {
 			t.Errorf("%s: %d resets remain after a crash and %d after an adoption, want %d and %d", c.name, afterCrash, afterAdoption, c.afterCrash, c.afterAdoption)
@@ -53,7 +55,7 @@ func evidenceOf(t *testing.T, r *request.Request) *Evidence {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	opt := incident.Options{Compare: true, Known: new(incident.KnownList)}
+	opt := incident.Options{Compare: true, Known: new(knownfile.List)}
 	e := &Evidence{App: &console.App{Stderr: io.Discard}, Request: r, Newest: incident.Open(c, opt), Options: opt, Selects: r.Input.Selects}
 	t.Cleanup(e.Close)
 	return e

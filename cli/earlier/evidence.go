@@ -12,8 +12,10 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 )
 
@@ -89,7 +91,7 @@ func (e *Evidence) Paths() ([][]string, error) {
 }
 
 // Open opens one evidence with all that its verdict used. It stays open until Close.
-func (e *Evidence) Open(ctx context.Context, paths []string, known *incident.KnownList) (*incident.Incident, error) {
+func (e *Evidence) Open(ctx context.Context, paths []string, known *knownfile.List) (*incident.Incident, error) {
 	c, err := logdir.Discover(paths, logdir.Options{Opener: e.App.Opener})
 	e.cases = append(e.cases, c)
 	if err != nil || len(c.Brokers) == 0 {
@@ -112,7 +114,7 @@ func (e *Evidence) Open(ctx context.Context, paths []string, known *incident.Kno
 		inc.VerifyAcks(ctx)
 	}
 	for _, cl := range inc.Clusters {
-		mayBeSame := func(now *incident.Cluster) bool { return now.ID == cl.ID || now.ID == "" || cl.ID == "" }
+		mayBeSame := func(now *model.Cluster) bool { return now.ID == cl.ID || now.ID == "" || cl.ID == "" }
 		if !slices.ContainsFunc(e.Newest.Clusters, mayBeSame) {
 			return nil, exit.Usagef("the first evidence, %s, is of another cluster, %s", paths[0], cl.ID)
 		}

@@ -5,10 +5,11 @@ import (
 	"iter"
 
 	"kafsck/cli/folder"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // lossLog takes the losses of each evidence of an incident in turn.
@@ -22,7 +23,7 @@ type lossLog struct {
 	all []byte
 }
 
-func (l *lossLog) add(p *incident.Partition) {
+func (l *lossLog) add(p *model.Partition) {
 	if l.json == nil {
 		l.lines = new(bytes.Buffer)
 		l.json = report.NewJSON(l.lines, "loss", l.version)
@@ -39,15 +40,15 @@ func (l *lossLog) finish() []byte {
 	if l.json == nil {
 		return nil
 	}
-	l.json.Summary(new(report.Scope), 0, false)
+	l.json.Summary(new(page.Scope), 0, false)
 	l.json = nil
 	l.all = append(l.all, l.lines.Bytes()...)
 	return l.lines.Bytes()
 }
 
 // NoteNewest passes on the partitions of the newest evidence, whose losses belong to the incident too.
-func (e *Evidence) NoteNewest(partitions iter.Seq[*incident.Partition]) iter.Seq[*incident.Partition] {
-	return func(yield func(*incident.Partition) bool) {
+func (e *Evidence) NoteNewest(partitions iter.Seq[*model.Partition]) iter.Seq[*model.Partition] {
+	return func(yield func(*model.Partition) bool) {
 		for p := range partitions {
 			e.losses.add(p)
 			if !yield(p) {

@@ -1,18 +1,18 @@
 package exportrun
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/formats/receipt"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // This file has what differs if the running cluster stands for the leader's log. kafsck-restore compares the batches then.
 
 // besideRunningLeader returns the only replica among the inputs if the cluster has named its leader, and otherwise nil.
-func besideRunningLeader(p *incident.Partition) (own *incident.Copy, why string) {
+func besideRunningLeader(p *model.Partition) (own *model.Copy, why string) {
 	live := p.ReadableLive()
-	if p.Ruling.Basis != incident.LeaderByCluster || !p.Ruling.Judged || len(live) != 1 {
+	if p.Ruling.Basis != model.LeaderByCluster || !p.Ruling.Judged || len(live) != 1 {
 		return nil, ""
 	}
 	if isLeaderUnread(p) {
@@ -22,12 +22,12 @@ func besideRunningLeader(p *incident.Partition) (own *incident.Copy, why string)
 }
 
 // isLeaderUnread reports whether no log among the inputs has the batches that have replaced the lost ones.
-func isLeaderUnread(p *incident.Partition) bool {
-	return p.Ruling.Basis == incident.LeaderByCluster && p.Asked != nil && p.Asked.Outcome != incident.AskedSynced
+func isLeaderUnread(p *model.Partition) bool {
+	return p.Ruling.Basis == model.LeaderByCluster && p.Asked != nil && p.Asked.Outcome != model.AskedSynced
 }
 
 // describeRunningLeader replaces what the broker's own metadata say about the leader.
-func describeRunningLeader(p *incident.Partition, a *report.ExportedAgainst, d *receipt.ExportedPartition) {
+func describeRunningLeader(p *model.Partition, a *inventory.ExportedAgainst, d *receipt.ExportedPartition) {
 	if !isLeaderUnread(p) {
 		return
 	}
@@ -39,7 +39,7 @@ func describeRunningLeader(p *incident.Partition, a *report.ExportedAgainst, d *
 }
 
 // truncatedTail returns the records that an ordinary failover takes from the replica.
-func truncatedTail(p *incident.Partition) []incident.Loss {
+func truncatedTail(p *model.Partition) []model.Loss {
 	if p.Asked == nil {
 		return nil
 	}

@@ -6,17 +6,19 @@ import (
 	"slices"
 
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/internal/logs/visibility"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // branchSources returns the records of a deleted topic that c lacks because of an unclean election. No other export
 // saves them, since the losses of a deleted topic are not reported.
-func (x *Exporter) branchSources(p *incident.Partition, c *incident.Copy, hanging func(*incident.Copy) func(producer, first int64) bool) (sources []*export.Source) {
+func (x *Exporter) branchSources(p *model.Partition, c *model.Copy, hanging func(*model.Copy) func(producer, first int64) bool) (sources []*export.Source) {
 	if p.Removal == "" || x.o.FromSet || x.o.Offsets.Given || x.o.BelowStart {
 		return nil
 	}
-	for _, b := range incident.Branches(c, p.Directories()) {
+	for _, b := range model.Branches(c, p.Directories()) {
 		s := x.source(p, b.Copy, hanging)
 		s.From, s.To = b.From, b.To
 		sources = append(sources, s)
@@ -64,7 +66,7 @@ type endedTransaction struct {
 	producer int64
 	from, to int64 // its offsets before the branch
 	log      *replica.Log
-	state    export.TransactionState
+	state    visibility.TransactionState
 }
 
 // has compares the leader epochs too, because the main log may have other records at the same offsets.
@@ -81,12 +83,12 @@ func endedInBranches(ctx context.Context, branches []*export.Source) (list []end
 			if err != nil {
 				return nil, err
 			}
-			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || !t.Across(b.From) {
+			if t.State == transactions.Open || t.Doubtful() || t.First < 0 || !t.Across(b.From) {
 				continue
 			}
-			state := export.Committed
-			if t.State == replica.TransactionAborted {
-				state = export.Aborted
+			state := visibility.Committed
+			if t.State == transactions.Aborted {
+				state = visibility.Aborted
 			}
 			list = append(list, endedTransaction{t.ProducerID, t.First, b.From, b.Log, state})
 		}

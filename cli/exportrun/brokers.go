@@ -4,14 +4,14 @@ import (
 	"slices"
 
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 )
 
 // preferBrokers takes the records from a broker that --broker selects. They lie before the divergence, so a replica
 // without the marker can have them too.
-func (c *splitTransaction) preferBrokers(p *incident.Partition, ids []int32) {
+func (c *splitTransaction) preferBrokers(p *model.Partition, ids []int32) {
 	if len(ids) == 0 || c.holder.Broker.In(ids) {
 		return
 	}
@@ -28,7 +28,7 @@ func (c *splitTransaction) preferBrokers(p *incident.Partition, ids []int32) {
 }
 
 // selectedDirs returns the directories of those sources that --broker selects.
-func (x *Exporter) selectedDirs(p *incident.Partition, sources []*export.Source) (dirs []string) {
+func (x *Exporter) selectedDirs(p *model.Partition, sources []*export.Source) (dirs []string) {
 	for _, c := range p.Copies {
 		isSource := slices.ContainsFunc(sources, func(s *export.Source) bool { return s.Log == c.Log })
 		if isSource && x.o.SelectsBroker(&c.Broker) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/bundle"
 )
 
@@ -14,7 +14,7 @@ const bundleHint = "for many partitions, run kafsck collect --tails, as the step
 // collectedPart narrows each source that comes from a bundle to the records that the bundle saved,
 // which are the newest. If that leaves records out, it reports everything that the first such log
 // lacks.
-func (x *Exporter) collectedPart(p *incident.Partition, sources []*export.Source) []*export.Source {
+func (x *Exporter) collectedPart(p *model.Partition, sources []*export.Source) []*export.Source {
 	var first *bundle.Missing
 	sources = slices.DeleteFunc(sources, func(s *export.Source) bool {
 		lack := s.Log.Lacks(s.From, s.To, bundle.Records)
@@ -39,8 +39,8 @@ func (x *Exporter) collectedPart(p *incident.Partition, sources []*export.Source
 
 // leaveOut reports that a partition is not exported. If a bundle lacks detail for it, the report
 // includes the command that collects that detail.
-func (x *Exporter) leaveOut(p *incident.Partition, why string) {
-	if at := slices.IndexFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" }); at >= 0 {
+func (x *Exporter) leaveOut(p *model.Partition, why string) {
+	if at := slices.IndexFunc(p.Undetermined, func(u model.Undetermined) bool { return u.Collect != "" }); at >= 0 {
 		x.lacking++
 		why += "; on broker " + p.Undetermined[at].Broker.Name + " run: " + p.Undetermined[at].Collect
 	}

@@ -6,7 +6,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
@@ -15,7 +15,7 @@ import (
 
 // counterpartsIn returns the records that a holder has in a fork, and that the leader's log has too. Where the inputs do
 // not show them, the restore compares the records.
-func counterpartsIn(log, holder *incident.Copy) ([]diff.Match, error) {
+func counterpartsIn(log, holder *model.Copy) ([]diff.Match, error) {
 	if log == holder || log.IsOutline || !log.IsRelatedTo(holder) {
 		return nil, nil
 	}
@@ -28,7 +28,7 @@ func counterpartsIn(log, holder *incident.Copy) ([]diff.Match, error) {
 
 // takenRecords returns the records of the leader's log that stand for records which are not exported. They are no copies of
 // lost records, however equal they are.
-func takenRecords(p *incident.Partition, log *incident.Copy, sources []*export.Source) (taken receipt.Taken, err error) {
+func takenRecords(p *model.Partition, log *model.Copy, sources []*export.Source) (taken receipt.Taken, err error) {
 	if len(sources) == 0 {
 		return nil, nil
 	}
@@ -73,7 +73,7 @@ func appendTaken(taken receipt.Taken, leader, holder epoch.Lineage, s replica.Sp
 // unendedTransactions finds the committed records whose counterparts are in a transaction that the leader has not
 // ended. Like the first records of a split transaction, they are lost if that one is aborted. known are the transactions
 // that are exported already.
-func unendedTransactions(p *incident.Partition, log *incident.Copy, known []splitTransaction) (found []splitTransaction, err error) {
+func unendedTransactions(p *model.Partition, log *model.Copy, known []splitTransaction) (found []splitTransaction, err error) {
 	if !log.Log.HasTransactions() {
 		return nil, nil
 	}
@@ -83,8 +83,8 @@ func unendedTransactions(p *incident.Partition, log *incident.Copy, known []spli
 			saved = append(saved, replica.Span{From: t.from, To: t.to})
 		}
 	}
-	var holders []*incident.Copy
-	for l := range incident.Pieces(p.Losses) {
+	var holders []*model.Copy
+	for l := range model.Pieces(p.Losses) {
 		holder, _ := copyWithRecords(p, l)
 		if holder == nil || !holder.Log.HasTransactions() || slices.Contains(holders, holder) {
 			continue

@@ -1,14 +1,14 @@
 package exportrun
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
 	"kafsck/report"
 )
 
 // describe starts the description of a partition that the export includes for kafsck-restore.
-func describe(p *incident.Partition) *receipt.ExportedPartition {
+func describe(p *model.Partition) *receipt.ExportedPartition {
 	d := &receipt.ExportedPartition{Partition: p.Name, TopicID: nullable(p.TopicID), ClusterID: nullable(p.Cluster.ID)}
 	isShown := p.Ruling.PolicySource != "default" && !p.Ruling.PolicyDoubted
 	if isShown || p.Metadata.Topic != nil {
@@ -42,7 +42,7 @@ func nullable(s string) *string {
 }
 
 // rangeOf converts a loss to the form in which receipts identify it.
-func rangeOf(l *incident.Loss, saved receipt.Saved) receipt.Loss {
+func rangeOf(l *model.Loss, saved receipt.Saved) receipt.Loss {
 	epochs, areCertain := l.WrittenIn()
 	r := receipt.Loss{From: l.From, To: l.To, Epochs: epochs, AreEpochsUncertain: len(epochs) > 0 && !areCertain, Cause: l.Cause, Committed: string(l.Committed), Records: l.Records, Saved: saved}
 	if e := l.Election; e != nil {

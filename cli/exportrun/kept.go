@@ -5,12 +5,13 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // isFromEarlier reports whether the inputs are a folder's evidence from before the start. The closing check has then
@@ -38,7 +39,7 @@ func (x *Exporter) isGivenUp(topic string) bool {
 }
 
 // describeGivenUp lists the readers of records that are not exported, because they need their resets all the same.
-func (x *Exporter) describeGivenUp(ctx context.Context, p *incident.Partition) {
+func (x *Exporter) describeGivenUp(ctx context.Context, p *model.Partition) {
 	if x.o.Redact {
 		return
 	}
@@ -57,7 +58,7 @@ func (x *Exporter) isForApplications() bool {
 
 // withUnpredicted adds to the lost records of a partition those that the new log lacks although no verdict has predicted
 // it, so that one export is enough. The committed losses of other evidence get their own export, which names their readers.
-func (x *Exporter) withUnpredicted(ctx context.Context, p *incident.Partition, log *incident.Copy, d *receipt.ExportedPartition, predicted []*export.Source) []*export.Source {
+func (x *Exporter) withUnpredicted(ctx context.Context, p *model.Partition, log *model.Copy, d *receipt.ExportedPartition, predicted []*export.Source) []*export.Source {
 	if !x.isFromEarlier() {
 		return predicted
 	}
@@ -111,7 +112,7 @@ func resentIn(s *export.Source, others []*export.Source) (list []replica.Span) {
 	return list
 }
 
-func hasBatch(l *replica.Log, wanted *replica.Block) bool {
+func hasBatch(l *replica.Log, wanted *block.Block) bool {
 	for b, err := range l.Blocks(wanted.Base, wanted.Next()) {
 		if err != nil || b.SameRecords(wanted) {
 			return err == nil

@@ -10,7 +10,8 @@ import (
 	"kafsck/export"
 	"kafsck/internal/search"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/replica/block"
+	"kafsck/report/inventory"
 )
 
 // This file finds the records of --last in one log. Like dump and grep, it reads ever longer parts backwards from the end,
@@ -38,7 +39,7 @@ type tail struct {
 
 // lastRecords yields the records of --last among the consecutive sources of one log, and sets out.From. It returns the sources
 // whose callbacks it will call.
-func (x *Exporter) lastRecords(ctx context.Context, sources []*export.Source, out *report.ExportedPartition) (iter.Seq2[*export.Record, error], []*export.Source) {
+func (x *Exporter) lastRecords(ctx context.Context, sources []*export.Source, out *inventory.ExportedPartition) (iter.Seq2[*export.Record, error], []*export.Source) {
 	t := &tail{room: search.KeptBytes()}
 	first, err := x.readEnd(ctx, t, sources)
 	sources = sources[first:]
@@ -100,7 +101,7 @@ func (x *Exporter) prepend(ctx context.Context, t *tail, s *export.Source, from 
 		}
 	}
 	if s.Select != nil {
-		part.Select = func(b *replica.Block) ([]int32, bool) {
+		part.Select = func(b *block.Block) ([]int32, bool) {
 			if b.Last >= to {
 				return nil, false // Its records are counted one by one, as far as they belong to this part.
 			}

@@ -12,6 +12,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
@@ -20,9 +21,10 @@ import (
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/report/inventory"
 	"kafsck/segment"
 )
 
@@ -63,8 +65,8 @@ func (x *Exporter) isAgainst(p *logdir.Partition) bool {
 
 // leaderLog returns the log that lost records are compared with, and a description of it. If there
 // is no such log, it returns nil and the reason.
-func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why string) {
-	if len(p.Losses)+len(p.Unreadable) == 0 && slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return !c.Readable() }) {
+func (x *Exporter) leaderLog(p *model.Partition) (c *model.Copy, why string) {
+	if len(p.Losses)+len(p.Unreadable) == 0 && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return !c.Readable() }) {
 		return nil, "a copy could not be read"
 	}
 	if own, why := besideRunningLeader(p); own != nil {
@@ -77,7 +79,7 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 		return c, "the log that Kafka elects next"
 	}
 	// If only the choice of the leader can lose records, the export has to wait for it.
-	hasLost := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() })
+	hasLost := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() })
 	if c := p.StandIn(); c != nil && (hasLost || !slices.ContainsFunc(p.Candidates, verdict.Loses)) {
 		return c, "the most recent log, since there is no leader"
 	}
@@ -102,7 +104,7 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 }
 
 // exportLost exports what a partition lost.
-func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+func (x *Exporter) exportLost(ctx context.Context, p *model.Partition, out *inventory.ExportedPartition) error {
 	o := x.o
 	text := &x.text
 	if o.Missing && !slices.ContainsFunc(x.Scope.Closing.Check.Gaps, func(g closing.Gap) bool { return g.Partition.Name == p.Name }) {
@@ -114,9 +116,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return nil
 	}
 	text.AddLosses(p)
-	hasHeldLoss := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() && len(l.HeldBy) > 0 })
+	hasHeldLoss := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && len(l.HeldBy) > 0 })
 	x.hasHeldLoss = x.hasHeldLoss || hasHeldLoss
-	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
+	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, which kafsck loss does not count as a loss either
 	}
 	x.app.Fail(verdict.HotCopyStatus(p))
@@ -127,14 +129,14 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	log, why := x.leaderLog(p)
 	isLostWhoeverLeads := (hasHeldLoss && len(p.Candidates) > 0) || x.hasCommittedHanging(p)
 	if live := p.ReadableLive(); log == nil && len(live) > 0 && isLostWhoeverLeads {
-		log, why = incident.Fullest(live), "the longest log, since there is no leader"
+		log, why = model.Fullest(live), "the longest log, since there is no leader"
 	}
 	if log == nil {
 		x.leaveOut(p, why)
 		x.addPartition(describe(p), false)
 		return nil
 	}
-	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
+	a := &inventory.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
 	out.Broker, out.State, out.Dir, out.Why, out.Against = log.Broker, log.State, log.Dir, why, a
 	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // From > To: a lost-records export has no single range
 	tx := x.judgeTransactions(ctx, p)
@@ -184,7 +186,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		}
 	}
 	_, awaited := verdict.AwaitedLeader(p)
-	for l := range incident.Pieces(slices.Concat(p.Losses, p.Unreadable, awaited, truncatedTail(p))) {
+	for l := range model.Pieces(slices.Concat(p.Losses, p.Unreadable, awaited, truncatedTail(p))) {
 		if len(o.Grades) > 0 && !slices.Contains(o.Grades, l.Committed) {
 			text.OtherGrades.Add(l)
 			if l.Counts() {
@@ -218,9 +220,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 }
 
 // describeDestroyed records the losses and the readers of a partition of which no log is left.
-func (x *Exporter) describeDestroyed(ctx context.Context, p *incident.Partition) {
+func (x *Exporter) describeDestroyed(ctx context.Context, p *model.Partition) {
 	described := describe(p)
-	for l := range incident.Pieces(p.Losses) {
+	for l := range model.Pieces(p.Losses) {
 		described.Ranges = append(described.Ranges, rangeOf(l, receipt.NoCopy))
 	}
 	if !x.text.Redacted {
@@ -230,7 +232,7 @@ func (x *Exporter) describeDestroyed(ctx context.Context, p *incident.Partition)
 }
 
 // writeLost writes the records of the sources, each marked with what the leader's log has in its place.
-func (x *Exporter) writeLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition, log *incident.Copy, described *receipt.ExportedPartition, sources []*export.Source) error {
+func (x *Exporter) writeLost(ctx context.Context, p *model.Partition, out *inventory.ExportedPartition, log *model.Copy, described *receipt.ExportedPartition, sources []*export.Source) error {
 	a := out.Against
 	sources = x.collectedPart(p, sources)
 	if len(x.o.Brokers) > 0 {
@@ -292,7 +294,7 @@ func (x *Exporter) keepsLost(_ *export.Source, r *export.Record) bool {
 		x.o.Only(r)
 		return false
 	}
-	if !keeps && !r.Control && r.State != export.Aborted {
+	if !keeps && !r.Control && r.State != visibility.Aborted {
 		x.filtered++
 	}
 	return keeps
@@ -300,13 +302,13 @@ func (x *Exporter) keepsLost(_ *export.Source, r *export.Record) bool {
 
 // copyWithRecords returns a copy among the inputs that has the records of a loss. If there is none, remote
 // reports whether tiered storage has them.
-func copyWithRecords(p *incident.Partition, l *incident.Loss, preferred ...int32) (c *incident.Copy, remote bool) {
+func copyWithRecords(p *model.Partition, l *model.Loss, preferred ...int32) (c *model.Copy, remote bool) {
 	if l.Basis != "copy" || l.From == nil || l.To == nil {
 		return nil, false
 	}
-	var holders []*incident.Copy
+	var holders []*model.Copy
 	for _, ref := range l.Copies {
-		if ref.State == incident.RemoteState {
+		if ref.State == model.RemoteState {
 			remote = true
 			continue
 		}
@@ -322,10 +324,10 @@ func copyWithRecords(p *incident.Partition, l *incident.Loss, preferred ...int32
 	if len(holders) == 0 {
 		return nil, remote
 	}
-	if some := lists.Filter(holders, func(c *incident.Copy) bool { return c.Broker.In(preferred) }); len(some) > 0 {
+	if some := lists.Filter(holders, func(c *model.Copy) bool { return c.Broker.In(preferred) }); len(some) > 0 {
 		holders = some
 	}
 	// Only one of several bundles needs to have the records.
-	at := slices.IndexFunc(holders, func(c *incident.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
+	at := slices.IndexFunc(holders, func(c *model.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
 	return holders[max(at, 0)], false
 }

@@ -5,13 +5,15 @@ import (
 
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internaltopic"
 )
 
 // deletionSigns are those of one partition, in each evidence that an export reads.
 type deletionSigns []*incident.DeletionSigns
 
-func (x *Exporter) deletionSigns(p *incident.Partition) (list deletionSigns) {
+func (x *Exporter) deletionSigns(p *model.Partition) (list deletionSigns) {
 	if _, isInternal := internaltopic.TopicOf(p.Topic); isInternal || !x.o.Lost {
 		return nil
 	}
@@ -23,7 +25,7 @@ func (x *Exporter) deletionSigns(p *incident.Partition) (list deletionSigns) {
 
 // cover reports whether kafsck-restore could send a record that a client may have deleted.
 func (list deletionSigns) cover(r *export.Record) bool {
-	isNeverSent := r.Control || r.State == export.Aborted
+	isNeverSent := r.Control || r.State == visibility.Aborted
 	if r.Lost == nil || r.Lost.MayBeDeleted() || isNeverSent {
 		return false
 	}

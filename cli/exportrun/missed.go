@@ -5,23 +5,24 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // missedSources returns the values that other copies than the leader's log keep because they have missed a tombstone or a
 // marker, and the leader's disputed ones. Their cause makes kafsck-restore hold them back.
-func (x *Exporter) missedSources(p *incident.Partition, log *incident.Copy, d *receipt.ExportedPartition, a *report.ExportedAgainst) (sources []*export.Source) {
+func (x *Exporter) missedSources(p *model.Partition, log *model.Copy, d *receipt.ExportedPartition, a *inventory.ExportedAgainst) (sources []*export.Source) {
 	if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, commitment.Unknown) {
 		return nil
 	}
 	var taken []replica.Span
 	for _, m := range p.Missed {
-		if m.Index == log.Index && !incident.IsDisputed(m) {
+		if m.Index == log.Index && !model.IsDisputed(m) {
 			taken = spans.Merge(append(taken, m.Values...))
 		}
 	}
@@ -30,7 +31,7 @@ func (x *Exporter) missedSources(p *incident.Partition, log *incident.Copy, d *r
 		lost := &export.Lost{Committed: string(commitment.Unknown), Acknowledged: string(commitment.AckedUnknown), Cause: string(m.Kind())}
 		for _, values := range m.Values {
 			for _, part := range spans.Gaps(taken, values.From, values.To) {
-				s := x.source(p, c, hangingIn(new(incident.Transactions)))
+				s := x.source(p, c, hangingIn(new(txns.Transactions)))
 				s.From = part.From
 				s.To = part.To
 				s.Lost = lost

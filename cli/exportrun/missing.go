@@ -6,7 +6,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/commitment"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
@@ -14,7 +14,7 @@ import (
 
 // missingSources returns the ranges of the first evidence in which the closing check has missed records of a partition.
 // log is the new leader's.
-func (x *Exporter) missingSources(ctx context.Context, p *incident.Partition, log *incident.Copy, d *receipt.ExportedPartition) (sources []*export.Source) {
+func (x *Exporter) missingSources(ctx context.Context, p *model.Partition, log *model.Copy, d *receipt.ExportedPartition) (sources []*export.Source) {
 	d.Ranges = nil
 	d.Crashes = nil
 	d.CrashEnd = nil
@@ -45,8 +45,8 @@ func (x *Exporter) missingSources(ctx context.Context, p *incident.Partition, lo
 }
 
 // holdersOf returns a partition, and the same one in each earlier evidence whose records the closing check has missed.
-func (x *Exporter) holdersOf(p *incident.Partition) []*incident.Partition {
-	holders := []*incident.Partition{p}
+func (x *Exporter) holdersOf(p *model.Partition) []*model.Partition {
+	holders := []*model.Partition{p}
 	if c := x.Scope.Closing; c != nil && c.Check != nil {
 		for _, g := range c.Check.Gaps {
 			if g.Partition.Name == p.Name {

@@ -5,18 +5,21 @@ import (
 	"slices"
 
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // ownMarkers gives the lost records of one copy the outcome of their own marker, which may be in another copy.
 type ownMarkers struct {
-	p    *incident.Partition
-	copy *incident.Copy
+	p    *model.Partition
+	copy *model.Copy
 	// doubtful are the transactions of the copy whose marker is not that of all their records.
-	doubtful []replica.Transaction
-	states   map[session]export.TransactionState
+	doubtful []transactions.Transaction
+	states   map[session]visibility.TransactionState
 }
 
 // session identifies the records that one transaction has written to a copy under one leader.
@@ -29,7 +32,7 @@ type session struct {
 
 // withOwnMarkers returns keepsLost for sources whose states it corrects first. A lost record without a marker of its
 // own is open, so that only a committed-transaction line lets kafsck-restore send it.
-func (x *Exporter) withOwnMarkers(ctx context.Context, p *incident.Partition, sources []*export.Source) filter {
+func (x *Exporter) withOwnMarkers(ctx context.Context, p *model.Partition, sources []*export.Source) filter {
 	byLog := map[*replica.Log]*ownMarkers{}
 	for _, holder := range x.holdersOf(p) {
 		for _, c := range holder.Copies {
@@ -42,7 +45,7 @@ func (x *Exporter) withOwnMarkers(ctx context.Context, p *incident.Partition, so
 		switch markers := byLog[s.Log]; {
 		case !r.Transactional || r.Control:
 		case s.Committed && !x.isProvedCommitted(p, r):
-			r.State = export.Open
+			r.State = visibility.Open
 		case !s.Committed && markers != nil:
 			r.State = markers.stateOf(ctx, r)
 		}
@@ -52,14 +55,14 @@ func (x *Exporter) withOwnMarkers(ctx context.Context, p *incident.Partition, so
 
 // isProvedCommitted reports whether a record belongs to a committed transaction that has lost its marker. The offsets of
 // such a transaction can also have records of the producer's next one.
-func (x *Exporter) isProvedCommitted(p *incident.Partition, r *export.Record) bool {
+func (x *Exporter) isProvedCommitted(p *model.Partition, r *export.Record) bool {
 	return slices.ContainsFunc(x.committed, func(t receipt.CommittedTransaction) bool {
 		return t.Partition == p.Name && t.Has(r.ProducerID, r.ProducerEpoch, r.Offset, r.LeaderEpoch)
 	})
 }
 
 // readOwnMarkers returns nil unless a source reads transactions from the copy.
-func readOwnMarkers(ctx context.Context, p *incident.Partition, c *incident.Copy, sources []*export.Source) *ownMarkers {
+func readOwnMarkers(ctx context.Context, p *model.Partition, c *model.Copy, sources []*export.Source) *ownMarkers {
 	var starts []int64
 	for _, s := range sources {
 		if s.Log == c.Log {
@@ -69,30 +72,30 @@ func readOwnMarkers(ctx context.Context, p *incident.Partition, c *incident.Copy
 	if len(starts) == 0 || !c.Log.HasTransactions() {
 		return nil
 	}
-	o := &ownMarkers{p: p, copy: c, states: map[session]export.TransactionState{}}
+	o := &ownMarkers{p: p, copy: c, states: map[session]visibility.TransactionState{}}
 	for t, err := range c.Log.TransactionsSince(ctx, slices.Min(starts)) {
 		if err != nil {
 			break // writing the records reports it
 		}
-		if t.First >= 0 && t.Marker >= 0 && !incident.IsOwnMarker(p, c, &t, t.First, t.FirstEpoch) {
+		if t.First >= 0 && t.Marker >= 0 && !txns.IsOwnMarker(p, c, &t, t.First, t.FirstEpoch) {
 			o.doubtful = append(o.doubtful, t)
 		}
 	}
 	return o
 }
 
-func (o *ownMarkers) stateOf(ctx context.Context, r *export.Record) export.TransactionState {
+func (o *ownMarkers) stateOf(ctx context.Context, r *export.Record) visibility.TransactionState {
 	key := session{r.ProducerID, r.ProducerEpoch, r.LeaderEpoch, -1}
 	state := r.State
-	if state == export.Committed || state == export.Aborted {
-		i := slices.IndexFunc(o.doubtful, func(t replica.Transaction) bool { return ends(&t, r) })
-		if i < 0 || incident.IsOwnMarker(o.p, o.copy, &o.doubtful[i], r.Offset, r.ProducerEpoch) {
+	if state == visibility.Committed || state == visibility.Aborted {
+		i := slices.IndexFunc(o.doubtful, func(t transactions.Transaction) bool { return ends(&t, r) })
+		if i < 0 || txns.IsOwnMarker(o.p, o.copy, &o.doubtful[i], r.Offset, r.ProducerEpoch) {
 			return state
 		}
 		key.marker = o.doubtful[i].Marker
-		state = export.Open
+		state = visibility.Open
 	}
-	if state == export.Unknown {
+	if state == visibility.Unknown {
 		return state
 	}
 	if o.states[key] == "" {
@@ -102,7 +105,7 @@ func (o *ownMarkers) stateOf(ctx context.Context, r *export.Record) export.Trans
 }
 
 // inOtherCopies returns the outcome that a record's own marker has in another copy, or else fallback.
-func (o *ownMarkers) inOtherCopies(ctx context.Context, r *export.Record, fallback export.TransactionState) export.TransactionState {
+func (o *ownMarkers) inOtherCopies(ctx context.Context, r *export.Record, fallback visibility.TransactionState) visibility.TransactionState {
 	for _, c := range o.p.Copies {
 		if c == o.copy || !c.Readable() || c.Log.Lineage.At(r.Offset) != r.LeaderEpoch {
 			continue
@@ -114,19 +117,19 @@ func (o *ownMarkers) inOtherCopies(ctx context.Context, r *export.Record, fallba
 			if !ends(&t, r) {
 				continue
 			}
-			if t.Doubtful() || !incident.IsOwnMarker(o.p, c, &t, r.Offset, r.ProducerEpoch) {
+			if t.Doubtful() || !txns.IsOwnMarker(o.p, c, &t, r.Offset, r.ProducerEpoch) {
 				break
 			}
-			if t.State == replica.TransactionCommitted {
-				return export.Committed
+			if t.State == transactions.Committed {
+				return visibility.Committed
 			}
-			return export.Aborted
+			return visibility.Aborted
 		}
 	}
 	return fallback
 }
 
 // ends reports whether Kafka applies the marker of t to a record of the same log.
-func ends(t *replica.Transaction, r *export.Record) bool {
+func ends(t *transactions.Transaction, r *export.Record) bool {
 	return t.ProducerID == r.ProducerID && t.Marker >= 0 && t.Across(r.Offset+1)
 }

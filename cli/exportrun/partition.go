@@ -12,25 +12,30 @@ import (
 	"kafsck/commitment"
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/visibility"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // partition exports one partition, or reports why it is left out. A returned error ends the entire
 // export.
-func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
+func (x *Exporter) partition(ctx context.Context, p *model.Partition) error {
 	if len(p.Errors) > 0 {
 		x.app.Fail(exit.Incomplete)
 		x.text.Unread += len(p.Errors)
 		x.app.ComplainAll(p.Errors)
 	}
 	o := x.o
-	out := &report.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: o.Redact, States: map[string]int64{}}
+	out := &inventory.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: o.Redact, States: map[string]int64{}}
 	defer release(p)
 	if o.IsUnproved() {
 		return x.exportUnproved(ctx, p, out)
@@ -108,7 +113,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		out.IsDeletionProved = extent.Latest.IsProved()
 	}
 	for _, an := range c.Log.Anomalies.Kept {
-		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 && !o.BelowStart {
+		if an.Kind == anomaly.TornTail && an.Segment == len(c.Log.Segments)-1 && !o.BelowStart {
 			out.Tail += an.Length
 		}
 	}
@@ -143,7 +148,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 }
 
 // findAround returns nil unless the answer needs the directory around some named segments.
-func (x *Exporter) findAround(ctx context.Context, c *incident.Copy) *dump.Around {
+func (x *Exporter) findAround(ctx context.Context, c *model.Copy) *dump.Around {
 	if !x.o.Committed && !c.Log.HasTransactions() {
 		return nil
 	}
@@ -151,7 +156,7 @@ func (x *Exporter) findAround(ctx context.Context, c *incident.Copy) *dump.Aroun
 }
 
 // release closes the files of a partition until they are read again.
-func release(p *incident.Partition) {
+func release(p *model.Partition) {
 	for _, c := range p.Copies {
 		if c.Log != nil {
 			c.Log.Release()
@@ -159,21 +164,21 @@ func release(p *incident.Partition) {
 	}
 }
 
-func strayCopies(p *incident.Partition) []*incident.Copy {
-	return lists.Without(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Stray })
+func strayCopies(p *model.Partition) []*model.Copy {
+	return lists.Without(p.Copies, func(c *model.Copy) bool { return c.State != replica.Stray })
 }
 
 // chooseCopy returns the replica to export, or nil, with the reason in either case.
-func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why string, err error) {
+func (x *Exporter) chooseCopy(p *model.Partition) (c *model.Copy, why string, err error) {
 	live := p.Live()
 	outOfService := x.o.Stray || len(live) == 0 || p.Removal != ""
 	if x.o.Stray {
 		live = strayCopies(p)
 	} else if outOfService {
-		live = lists.Without(p.Copies, func(c *incident.Copy) bool { return c.Err == nil && !slices.Contains(p.Directories(), c) })
+		live = lists.Without(p.Copies, func(c *model.Copy) bool { return c.Err == nil && !slices.Contains(p.Directories(), c) })
 	}
-	live = lists.Filter(live, func(c *incident.Copy) bool { return x.o.SelectsBroker(&c.Broker) })
-	var readable []*incident.Copy
+	live = lists.Filter(live, func(c *model.Copy) bool { return x.o.SelectsBroker(&c.Broker) })
+	var readable []*model.Copy
 	for _, c := range live {
 		switch {
 		case x.o.FromSet && !slices.ContainsFunc(x.From, func(b *logdir.Broker) bool { return b.String() == c.Broker.Name }):
@@ -188,7 +193,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		if len(readable) == 0 {
 			return nil, fmt.Sprintf("broker %s has no replica of it among the inputs", x.From[0]), nil
 		}
-		return incident.Fullest(readable), fmt.Sprintf("the replica of broker %s (--from)", x.From[0]), nil
+		return model.Fullest(readable), fmt.Sprintf("the replica of broker %s (--from)", x.From[0]), nil
 	}
 	if len(x.o.Brokers) > 0 && len(readable) == 1 {
 		return readable[0], "the replica that --broker selects", nil
@@ -199,7 +204,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 				if c.Err != nil {
 					return nil, "", fmt.Errorf("%s: %w", c.Dir, c.Err)
 				}
-				if slices.ContainsFunc(p.Copies, func(o *incident.Copy) bool { return o.Extra && o.Broker == c.Broker }) {
+				if slices.ContainsFunc(p.Copies, func(o *model.Copy) bool { return o.Extra && o.Broker == c.Broker }) {
 					return c, "the newer of the two directories of broker " + c.Broker.Name + " (kafsck diff compares them)", nil
 				}
 				if len(readable) == 1 {
@@ -221,9 +226,9 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	}
 	first := readable[0]
 	if outOfService || x.o.BelowStart { // replicas do not differ below their log start offsets, except in how much they keep
-		return incident.Fullest(readable), fmt.Sprintf("the longest of %d directories with the latest leader epoch; --from BROKER chooses another", len(readable)), nil
+		return model.Fullest(readable), fmt.Sprintf("the longest of %d directories with the latest leader epoch; --from BROKER chooses another", len(readable)), nil
 	}
-	if !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
+	if !slices.ContainsFunc(readable, func(c *model.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
 		return first, "no leader is known, and all replicas among the inputs are identical", nil
 	}
 	err = incident.CompareReplicas(x.Inc, p)
@@ -231,26 +236,26 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		return nil, "", err
 	}
 	if err == nil && !verdict.Differ(p) {
-		return incident.Fullest(readable), "no leader is known, and this is the longest of replicas that agree", nil
+		return model.Fullest(readable), "no leader is known, and this is the longest of replicas that agree", nil
 	}
 	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas differ; choose one with --from BROKER", nil
 }
 
-func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
+func (x *Exporter) hanging(ctx context.Context, p *model.Partition) func(c *model.Copy) func(producer, first int64) bool {
 	return hangingIn(x.judgeTransactions(ctx, p))
 }
 
 // hangingIn returns a function that gives, for one copy, a predicate that reports whether the open
 // transaction of a producer at a first offset is hanging.
-func hangingIn(tx *incident.Transactions) func(c *incident.Copy) func(producer, first int64) bool {
-	return func(c *incident.Copy) func(producer, first int64) bool {
+func hangingIn(tx *txns.Transactions) func(c *model.Copy) func(producer, first int64) bool {
+	return func(c *model.Copy) func(producer, first int64) bool {
 		for x := range lists.Pointers(tx.Copies) {
 			if x.Copy != c {
 				continue
 			}
 			open := x.Open
 			return func(producer, first int64) bool {
-				return slices.ContainsFunc(open, func(t incident.OpenTransaction) bool {
+				return slices.ContainsFunc(open, func(t txns.OpenTransaction) bool {
 					return t.Hanging && t.ProducerID == producer && t.First == first
 				})
 			}
@@ -260,11 +265,11 @@ func hangingIn(tx *incident.Transactions) func(c *incident.Copy) func(producer, 
 }
 
 // compacted reports whether offsets may be missing from the copy without any loss.
-func compacted(p *incident.Partition, c *incident.Copy) bool {
+func compacted(p *model.Partition, c *model.Copy) bool {
 	return p.Ruling.Policy == "compact" || c.Log.Sparse
 }
 
-func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(*incident.Copy) func(producer, first int64) bool) *export.Source {
+func (x *Exporter) source(p *model.Partition, c *model.Copy, hanging func(*model.Copy) func(producer, first int64) bool) *export.Source {
 	at := export.Place{Partition: p.Name, TopicID: p.TopicID, Broker: -1, BrokerName: c.Broker.Name}
 	if c.Broker.Known {
 		at.Broker = c.Broker.ID
@@ -277,7 +282,7 @@ func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 }
 
 // write writes the selected records of a partition, and reports the records that the sources had to skip.
-func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
+func (x *Exporter) write(p *model.Partition, out *inventory.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
 	w, err := x.target.partition(p, out)
 	if err != nil {
 		return err
@@ -339,7 +344,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			} else if l.MayBeDeleted() {
 				x.text.MayBeDeleted++
 			} else {
-				x.text.AddLostRecord(p.Topic, commitment.Grade(l.Committed), r.Control, r.State == export.Aborted)
+				x.text.AddLostRecord(p.Topic, commitment.Grade(l.Committed), r.Control, r.State == visibility.Aborted)
 			}
 			out.Against.Marks[string(l.Mark.Kind)]++
 			out.Against.Grades[commitment.Grade(l.Committed)]++
@@ -359,21 +364,21 @@ func (x *Exporter) eachJSON(w *fileWriter, write func(*report.JSON)) {
 	}
 }
 
-func (x *Exporter) missing(w *fileWriter, out *report.ExportedPartition, from, to int64) {
+func (x *Exporter) missing(w *fileWriter, out *inventory.ExportedPartition, from, to int64) {
 	out.Lacks(from, to)
 	x.eachJSON(w, func(j *report.JSON) { j.Missing(out, from, to) })
 }
 
-func (x *Exporter) skipped(w *fileWriter, out *report.ExportedPartition, k export.Skipped) {
+func (x *Exporter) skipped(w *fileWriter, out *inventory.ExportedPartition, k export.Skipped) {
 	if k.Limit {
 		out.TooLarge++
 		x.app.Fail(exit.Incomplete)
 	}
-	s := report.ExportSkipped{Broker: incident.BrokerRef{ID: k.Broker, Known: k.Broker >= 0, Name: k.BrokerName}, File: k.File, Position: k.Position, Length: k.Length,
+	s := inventory.ExportSkipped{Broker: model.BrokerRef{ID: k.Broker, Known: k.Broker >= 0, Name: k.BrokerName}, File: k.File, Position: k.Position, Length: k.Length,
 		From: k.From, To: k.To, Reason: k.Reason, Limit: k.Limit}
 	out.SkippedN++
 	out.SkippedOf += max(k.To-k.From, 0)
-	if len(out.Skipped) < report.MaxSkipped {
+	if len(out.Skipped) < inventory.MaxSkipped {
 		out.Skipped = append(out.Skipped, s)
 	}
 	x.eachJSON(w, func(j *report.JSON) { j.NotExported(out.Partition, out.TopicID, &s) })

@@ -6,9 +6,9 @@ import (
 	"sort"
 
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // Pick is the offsets [From, To) of one copy of a partition.
@@ -37,7 +37,7 @@ func covers(picks []Pick, offset int64) bool {
 }
 
 // exportPicked exports the chosen records of a partition, copy by copy.
-func (x *Exporter) exportPicked(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+func (x *Exporter) exportPicked(ctx context.Context, p *model.Partition, out *inventory.ExportedPartition) error {
 	byLog := map[string][]Pick{}
 	for _, pick := range x.o.Picked[p.Name] {
 		lists.AppendAt(byLog, pick.Log, pick)

@@ -5,24 +5,24 @@ import (
 	"slices"
 
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // earlierSources returns the sources of the records in [from, to) that lie below the first segment of c, and that .deleted
 // segments or other replicas still have.
-func (x *Exporter) earlierSources(ctx context.Context, p *incident.Partition, c *incident.Copy, from, to int64) (sources []*export.Source, err error) {
+func (x *Exporter) earlierSources(ctx context.Context, p *model.Partition, c *model.Copy, from, to int64) (sources []*export.Source, err error) {
 	first := firstOffset(c)
 	to = min(to, first)
 	if from >= to {
 		return nil, nil
 	}
-	own := incident.EarlierPart{Earlier: p.EarlierOf(c, first), To: to}
+	own := model.EarlierPart{Earlier: p.EarlierOf(c, first), To: to}
 	own.From = max(own.From, from)
-	parts := []incident.EarlierPart{own}
+	parts := []model.EarlierPart{own}
 	if !x.o.FromSet {
 		parts = p.EarlierParts(c, from, to)
 	}
@@ -39,7 +39,7 @@ func (x *Exporter) earlierSources(ctx context.Context, p *incident.Partition, c 
 	return sources, nil
 }
 
-func (x *Exporter) earlierSource(ctx context.Context, p *incident.Partition, e incident.EarlierPart) (*export.Source, error) {
+func (x *Exporter) earlierSource(ctx context.Context, p *model.Partition, e model.EarlierPart) (*export.Source, error) {
 	to := e.To
 	s := x.source(p, e.Dir, x.hanging(ctx, p))
 	s.From, s.To, s.Overlaps = e.From, to, true
@@ -67,11 +67,11 @@ func (x *Exporter) earlierSource(ctx context.Context, p *incident.Partition, e i
 }
 
 // describeEarlier names the directories that supply the offsets below the first segment of c, and the offsets that none has.
-func (x *Exporter) describeEarlier(p *incident.Partition, c *incident.Copy, earlier []*export.Source, out *report.ExportedPartition) {
+func (x *Exporter) describeEarlier(p *model.Partition, c *model.Copy, earlier []*export.Source, out *inventory.ExportedPartition) {
 	var found []replica.Span
 	for _, s := range earlier {
 		found = append(found, replica.Span{From: s.From, To: s.To})
-		out.EarlierParts = append(out.EarlierParts, report.ExportedPart{Span: replica.Span{From: s.From, To: s.To}, Dir: s.Log.Partition.Dir})
+		out.EarlierParts = append(out.EarlierParts, inventory.ExportedPart{Span: replica.Span{From: s.From, To: s.To}, Dir: s.Log.Partition.Dir})
 	}
 	if len(earlier) > 0 {
 		out.Earlier = out.EarlierParts[0].Dir
@@ -96,20 +96,20 @@ func (x *Exporter) describeEarlier(p *incident.Partition, c *incident.Copy, earl
 }
 
 // hasRemovedRecords reports whether any directory has records below its log start offset.
-func hasRemovedRecords(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Directories(), func(c *incident.Copy) bool {
+func hasRemovedRecords(p *model.Partition) bool {
+	return slices.ContainsFunc(p.Directories(), func(c *model.Copy) bool {
 		start := max(c.Log.LogStartOffset, deletedBelow(p, c))
 		return p.EarlierOf(c, start).From < start
 	})
 }
 
 // deletedBelow returns the start of a copy's entire log, with a deletion that may not be checkpointed yet.
-func deletedBelow(p *incident.Partition, c *incident.Copy) int64 {
+func deletedBelow(p *model.Partition, c *model.Copy) int64 {
 	return max(p.StartOf(c), p.ExtentOf(c).InDoubtBelow())
 }
 
 // firstOffset is the base offset of a copy's first segment.
-func firstOffset(c *incident.Copy) int64 {
+func firstOffset(c *model.Copy) int64 {
 	if len(c.Log.Segments) == 0 {
 		return c.Log.LogStartOffset
 	}
@@ -118,31 +118,31 @@ func firstOffset(c *incident.Copy) int64 {
 
 // sharesOnlyName reports whether c is listed with a topic that it does not belong to. A KRaft broker writes the
 // topic id before the first record.
-func sharesOnlyName(p *incident.Partition, c *incident.Copy) bool {
+func sharesOnlyName(p *model.Partition, c *model.Copy) bool {
 	return c.State == replica.Stray && !c.Log.Partition.HasTopicID && p.Cluster.Metadata != nil
 }
 
 // removalOf says why no broker serves the records that are exported from c, or returns "".
-func removalOf(p *incident.Partition, c *incident.Copy, out *report.ExportedPartition) incident.Removal {
+func removalOf(p *model.Partition, c *model.Copy, out *inventory.ExportedPartition) model.Removal {
 	switch {
 	case p.Removal != "":
 		return p.Removal
 	case sharesOnlyName(p, c):
-		return incident.RemovedAsStray
+		return model.RemovedAsStray
 	case c.State == replica.Live && out.From < max(p.StartOf(c), p.ExtentOf(c).HiddenBelow()):
-		return incident.RemovedByRetention
+		return model.RemovedByRetention
 	}
 	return ""
 }
 
 // noteRemoved describes an exported partition for kafsck-restore, if Kafka had removed its records.
-func (x *Exporter) noteRemoved(ctx context.Context, p *incident.Partition, c *incident.Copy, out *report.ExportedPartition) {
+func (x *Exporter) noteRemoved(ctx context.Context, p *model.Partition, c *model.Copy, out *inventory.ExportedPartition) {
 	why := removalOf(p, c, out)
 	x.text.AddExported(p, why)
 	if why != "" {
 		x.removedTopics[p.Topic] = true
 		d := &receipt.RemovedPartition{Partition: p.Name, TopicID: nullable(out.TopicID), ClusterID: nullable(p.Cluster.ID),
-			Reason: string(why), TopicGone: why != incident.RemovedByRetention}
+			Reason: string(why), TopicGone: why != model.RemovedByRetention}
 		if t := p.Metadata.Topic; t != nil && p.Removal != "" {
 			d.Partitions = p.Cluster.State.PartitionCount(t.ID, p.Number+1)
 		}

@@ -11,6 +11,9 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/dump"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
@@ -19,8 +22,10 @@ import (
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/search"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report"
+	"kafsck/report/inventory"
+	"kafsck/report/page"
 )
 
 // Exporter is one run of export.
@@ -29,7 +34,7 @@ type Exporter struct {
 	app     *console.App
 	o       *Options
 	target  *Target
-	judge   *incident.TransactionJudge
+	judge   *txns.TransactionJudge
 	ranges  search.Log
 	where   *dump.RecordFilter
 	schemas *dump.Schemas
@@ -49,10 +54,10 @@ type Exporter struct {
 	removed       []*receipt.RemovedPartition
 	removedTopics map[string]bool
 	committed     []receipt.CommittedTransaction
-	proved        map[string][]repair.CrashTxn // see committedByPlans
-	trace         *incident.Trace              // with --lost, once every partition has been judged
-	pipelines     []*incident.Pipeline
-	text          report.Export
+	proved        map[string][]plan.CrashTxn // see committedByPlans
+	trace         *txns.Trace                // with --lost, once every partition has been judged
+	pipelines     []*topics.Pipeline
+	text          inventory.Export
 	lines         *report.JSON // the --json output when the export goes to --out; otherwise nil
 }
 
@@ -60,9 +65,9 @@ type Exporter struct {
 type Source struct {
 	Inc   *incident.Incident
 	From  []*logdir.Broker // named by --from, else nil
-	Paths *report.Paths
+	Paths *page.Paths
 	// Scope has the counts of the inputs, before any partition is added.
-	Scope    report.Scope
+	Scope    page.Scope
 	Progress *console.Progress
 	Errors   func() []logdir.PathError // failed reads that belong to no partition
 	// ConfirmWith holds the flags and paths that make kafsck give its verdict on the same inputs.
@@ -74,7 +79,7 @@ type Source struct {
 	// Written, if not nil, is called once the output is complete.
 	Written func()
 	// Decide, if not nil, gives the text of a finished export the answer of the run.
-	Decide func(*report.Export)
+	Decide func(*inventory.Export)
 }
 
 // New validates --where and --against, and sets the options in opt that the export needs for
@@ -100,8 +105,8 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	if x.schemas, err = dump.LoadSchemas(ctx, a, o.Schemas, s.Inc.Case.Inputs, dump.SchemaUse{Shows: o.Decode, Filter: x.where}); err != nil {
 		return x.abort(err)
 	}
-	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
-	x.text = report.Export{Out: o.Out, Lost: o.isForRestore(), Unproved: o.IsUnproved(), Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
+	x.Source, x.judge = s, s.Inc.TransactionJudge(txns.TransactionOptions{})
+	x.text = inventory.Export{Out: o.Out, Lost: o.isForRestore(), Unproved: o.IsUnproved(), Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	text := &x.text
 	text.Paths, text.CSV = s.Paths, o.Format == FormatCSV
@@ -173,14 +178,14 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 
 // partitions yields the selected partitions. With --lost it also traces their transactions. A partition whose export
 // can depend on the markers in other partitions comes after that.
-func (x *Exporter) partitions(ctx context.Context, keep []bool) iter.Seq[*incident.Partition] {
+func (x *Exporter) partitions(ctx context.Context, keep []bool) iter.Seq[*model.Partition] {
 	all := x.Inc.SomePartitions(ctx, func(i int) bool { return keep[i] })
 	if !x.o.isForRestore() {
 		return all
 	}
-	return func(yield func(*incident.Partition) bool) {
+	return func(yield func(*model.Partition) bool) {
 		tracer := x.Inc.Tracer(true)
-		var later []*incident.Partition
+		var later []*model.Partition
 		for p := range all {
 			if tracer.Add(ctx, p); p.PendingCrash() == nil && tracer.MayHaveUnmarked(p) {
 				later = append(later, p)
@@ -208,7 +213,7 @@ func (x *Exporter) explainChangedFile(err error) error {
 		return err
 	}
 	err = fmt.Errorf("%w. A running broker may have replaced that file. Try again, or export from copies", err)
-	return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.ToVerdict(report.Commands(x.Paths))}
+	return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.ToVerdict(page.Commands(x.Paths))}
 }
 
 // abort gives an error its exit code, and adds that nothing was written.
@@ -228,7 +233,7 @@ func (x *Exporter) abort(err error) error {
 		failure.Bits = f.Bits
 		failure.Steps = f.Steps
 	} else if (isLacking || x.lacking > 0) && x.Folder != "" {
-		failure.Steps = runbook.AfterLackingBundle(report.Commands(x.Paths))
+		failure.Steps = runbook.AfterLackingBundle(page.Commands(x.Paths))
 	}
 	if x.lines != nil && x.target.writes() { // once the JSON output has begun, nothing else adds them
 		x.lines.Steps(failure.Steps)
@@ -290,7 +295,7 @@ func (x *Exporter) reportLeftOut() {
 	if x.o.Only != nil { // dump and grep say that themselves
 		return
 	}
-	var skipped []report.ExportSkipped
+	var skipped []inventory.ExportSkipped
 	var incomplete []string
 	var count int64
 	for _, p := range x.text.List {
@@ -314,7 +319,7 @@ func (x *Exporter) reportLeftOut() {
 }
 
 // bytesToExport estimates for the progress bar how much of a partition will be read again.
-func (x *Exporter) bytesToExport(p *incident.Partition) (bytes int64) {
+func (x *Exporter) bytesToExport(p *model.Partition) (bytes int64) {
 	var lost int64
 	for _, l := range p.Losses {
 		if len(l.Copies) > 0 && l.Records != nil {

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/exit"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // A shorter or missing file in a copy is not the cleaner's work, so trying again would not help there.
@@ -25,7 +25,7 @@ func TestOnlyRunningBrokersExplainAChangedFile(t *testing.T) {
 		{fs.ErrPermission, locked, false},
 		{io.EOF, nil, false},
 	} {
-		x := &Exporter{Source: Source{Paths: &report.Paths{Nodes: c.nodes}}}
+		x := &Exporter{Source: Source{Paths: &page.Paths{Nodes: c.nodes}}}
 		err := x.explainChangedFile(fmt.Errorf("state-0/00000000000000000076.log: %w", c.cause))
 		failure, explained := errors.AsType[*exit.Failure](err)
 		if !errors.Is(err, c.cause) || explained != c.explained || explained && len(failure.Steps) == 0 {

@@ -5,18 +5,20 @@ import (
 
 	"kafsck/cli/dump"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/readable"
 	"kafsck/internal/formats/registry"
-	"kafsck/report"
+	"kafsck/internal/logs/visibility"
+	"kafsck/report/document"
+	"kafsck/report/dumptext"
 )
 
 // SampleLost returns up to limit of the lost records of a partition that some copy still has. It
 // leaves out internal topics, transaction markers and aborted records.
-func SampleLost(ctx context.Context, p *incident.Partition, limit int, format report.ValueFormat, schemas *dump.Schemas) (list []report.DocumentRecord, err error) {
+func SampleLost(ctx context.Context, p *model.Partition, limit int, format dumptext.ValueFormat, schemas *dump.Schemas) (list []document.Record, err error) {
 	if limit == 0 || verdict.IsInternal(p.Topic) {
 		return nil, nil
 	}
@@ -34,7 +36,7 @@ func SampleLost(ctx context.Context, p *incident.Partition, limit int, format re
 		}
 		return visible.Clip(visible.Escape(string(v.JSON())), maxBytes)
 	}
-	for l := range incident.Pieces(p.Losses) {
+	for l := range model.Pieces(p.Losses) {
 		c, _ := copyWithRecords(p, l)
 		if c == nil || !l.Counts() {
 			continue
@@ -45,12 +47,12 @@ func SampleLost(ctx context.Context, p *incident.Partition, limit int, format re
 			if err != nil {
 				return list, err
 			}
-			if r.Control || r.State == export.Aborted {
+			if r.Control || r.State == visibility.Aborted {
 				continue
 			}
 			schemas.Attach(r)
 			forms := readable.Of(p.Topic, r.Key, r.Value)
-			list = append(list, report.DocumentRecord{Offset: r.Offset, TimeMs: r.Timestamp, Key: show(r.Key, r.Schema.Key, forms.Key), Value: show(r.Value, r.Schema.Value, forms.Value)})
+			list = append(list, document.Record{Offset: r.Offset, TimeMs: r.Timestamp, Key: show(r.Key, r.Schema.Key, forms.Key), Value: show(r.Value, r.Schema.Value, forms.Value)})
 			if len(list) == limit {
 				return list, nil
 			}

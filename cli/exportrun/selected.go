@@ -8,14 +8,15 @@ import (
 	"kafsck/cli/dump"
 	"kafsck/export"
 	"kafsck/internal/logs/records"
-	"kafsck/report"
+	"kafsck/internal/logs/visibility"
+	"kafsck/report/inventory"
 )
 
 // The ranges, --where, --key and --committed are those of dump and grep. Only the walk is export's own, because it reads other
 // evidence: the batches of a log with their corrected offsets and epochs, also from bundles, and not files as they are stored.
 
 // selected yields the records that pass the filters, and counts the others.
-func (x *Exporter) selected(ctx context.Context, all iter.Seq2[*export.Record, error], out *report.ExportedPartition) iter.Seq2[*export.Record, error] {
+func (x *Exporter) selected(ctx context.Context, all iter.Seq2[*export.Record, error], out *inventory.ExportedPartition) iter.Seq2[*export.Record, error] {
 	return func(yield func(*export.Record, error) bool) {
 		for r, err := range all {
 			if err == nil && !x.keepsOfLog(ctx, r) {
@@ -29,7 +30,7 @@ func (x *Exporter) selected(ctx context.Context, all iter.Seq2[*export.Record, e
 
 // keepsOfLog is keeps for a record of the current log. The marker of its transaction may be in a segment that was not named.
 func (x *Exporter) keepsOfLog(ctx context.Context, r *export.Record) bool {
-	switch isUnended := r.State == export.Open || r.State == export.Unknown; {
+	switch isUnended := r.State == visibility.Open || r.State == visibility.Unknown; {
 	case isUnended && x.around != nil:
 		r.State = x.around.StateOf(ctx, &records.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame})
 	case isUnended && x.isLoose:

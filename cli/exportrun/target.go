@@ -10,10 +10,11 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/outfile"
 	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // Target is where an export goes: standard output, one file, or a directory with a file
@@ -135,7 +136,7 @@ func (t *Target) Saved() (*input.SavedFile, error) {
 }
 
 // partition returns the writer for a partition's records.
-func (t *Target) partition(p *incident.Partition, out *report.ExportedPartition) (*fileWriter, error) {
+func (t *Target) partition(p *model.Partition, out *inventory.ExportedPartition) (*fileWriter, error) {
 	if t.dir == nil {
 		out.File = t.name
 		return t.shared, nil
@@ -159,7 +160,7 @@ func (t *Target) partition(p *incident.Partition, out *report.ExportedPartition)
 }
 
 // end finishes and closes a partition's file, if the partition has a file of its own.
-func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
+func (w *fileWriter) end(x *Exporter, out *inventory.ExportedPartition) error {
 	if w.file == nil {
 		return nil
 	}
@@ -167,14 +168,14 @@ func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
 	if out.SkippedN > 0 {
 		bits = exit.Findings
 	}
-	if err := w.close(x, bits, []*report.ExportedPartition{out}, 0); err != nil {
+	if err := w.close(x, bits, []*inventory.ExportedPartition{out}, 0); err != nil {
 		return err
 	}
 	return w.file.Close()
 }
 
 // close writes the summary line, the Parquet footer or the last CSV rows.
-func (w *fileWriter) close(x *Exporter, bits int, list []*report.ExportedPartition, errors int) error {
+func (w *fileWriter) close(x *Exporter, bits int, list []*inventory.ExportedPartition, errors int) error {
 	if w.parquet != nil {
 		return w.parquet.Close()
 	}

@@ -8,13 +8,15 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // topicIDs is --topic-id, which may be repeated.
@@ -39,12 +41,12 @@ func (f *topicIDs) Set(s string) error {
 	return nil
 }
 
-func isDeleted(why incident.Removal) bool {
-	return why == incident.RemovedWithTopic || why == incident.RemovedOrMoved
+func isDeleted(why model.Removal) bool {
+	return why == model.RemovedWithTopic || why == model.RemovedOrMoved
 }
 
 // selects reports whether a partition passes the flags that choose among topics.
-func (o *Options) selects(r *incident.Ref) bool {
+func (o *Options) selects(r *reader.Ref) bool {
 	if o.BelowStart && r.Removal != "" && len(o.TopicIDs) == 0 && !o.Deleted && !o.Stray {
 		return false
 	}
@@ -52,15 +54,15 @@ func (o *Options) selects(r *incident.Ref) bool {
 }
 
 // hasBroker applies --broker ID.
-func (o *Options) hasBroker(r *incident.Ref) bool {
-	return len(o.Brokers) == 0 || slices.ContainsFunc(r.Brokers, func(b incident.BrokerRef) bool { return b.In(o.Brokers) })
+func (o *Options) hasBroker(r *reader.Ref) bool {
+	return len(o.Brokers) == 0 || slices.ContainsFunc(r.Brokers, func(b model.BrokerRef) bool { return b.In(o.Brokers) })
 }
 
 // selectPartitions returns, for each of the incident's Refs, whether it is exported. Of several topics with one
 // name it takes the current one, so that no file mixes them.
 func (x *Exporter) selectPartitions() ([]bool, error) {
 	type name struct {
-		cluster *incident.Cluster
+		cluster *model.Cluster
 		topic   string
 	}
 	refs, o := x.Inc.Refs(), x.o
@@ -97,7 +99,7 @@ func (x *Exporter) selectPartitions() ([]bool, error) {
 		switch {
 		case len(served) == 1 && len(o.TopicIDs) == 0 && !o.Stray:
 			if keep[i] = r.TopicID == served[0]; !keep[i] {
-				x.text.PassOver(report.OtherTopic{Topic: r.Topic, TopicID: r.TopicID})
+				x.text.PassOver(inventory.OtherTopic{Topic: r.Topic, TopicID: r.TopicID})
 			}
 		case x.target.dir == nil:
 			var list words.Phrases

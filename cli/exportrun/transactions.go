@@ -7,11 +7,11 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // splitTransaction is a committed transaction that begins before a divergence and whose marker is
@@ -19,8 +19,8 @@ import (
 // decides their outcome. If that is an ABORT, no read_committed consumer sees them, so they are
 // lost like the rest.
 type splitTransaction struct {
-	holder   *incident.Copy
-	loss     *incident.Loss
+	holder   *model.Copy
+	loss     *model.Loss
 	producer int64 // or anyProducer
 	from, to int64 // the transaction's offsets before the divergence
 	cause    string
@@ -35,11 +35,11 @@ const anyProducer = -1
 
 // splitTransactions finds the transactions whose first records do not have their true outcome in the
 // leader's log.
-func splitTransactions(ctx context.Context, p *incident.Partition, leader *incident.Copy) (found []splitTransaction, err error) {
-	var losses []*incident.Loss
-	var holders []*incident.Copy
-	for l := range incident.Pieces(p.Losses) {
-		hole := slices.Contains([]string{incident.CauseDamage, incident.CauseMissingRange, incident.CauseRecordLoss}, l.Cause)
+func splitTransactions(ctx context.Context, p *model.Partition, leader *model.Copy) (found []splitTransaction, err error) {
+	var losses []*model.Loss
+	var holders []*model.Copy
+	for l := range model.Pieces(p.Losses) {
+		hole := slices.Contains([]string{model.CauseDamage, model.CauseMissingRange, model.CauseRecordLoss}, l.Cause)
 		if c, _ := copyWithRecords(p, l); c != nil && !hole && c.Log.HasTransactions() {
 			losses, holders = append(losses, l), append(holders, c)
 		}
@@ -53,7 +53,7 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 			continue
 		}
 		// After several elections, the same offsets can be lost from another history too.
-		isOwn := func(l *incident.Loss) bool {
+		isOwn := func(l *model.Loss) bool {
 			return len(l.Epochs) == 0 || slices.Contains(l.Epochs, holder.EpochAt(*l.From))
 		}
 		for t, err := range holder.Log.TransactionsSince(ctx, since) {
@@ -62,11 +62,11 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 			}
 			// A transaction that begins after the divergence is already part of a lost range,
 			// whatever the leader has at that offset.
-			lost := func(l *incident.Loss) bool { return *l.From <= t.First && t.First < *l.To && isOwn(l) }
-			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
+			lost := func(l *model.Loss) bool { return *l.From <= t.First && t.First < *l.To && isOwn(l) }
+			if t.State == transactions.Open || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
 				continue
 			}
-			cut := splitTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker, aborted: t.State == replica.TransactionAborted}
+			cut := splitTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker, aborted: t.State == transactions.Aborted}
 			for k, l := range losses {
 				if t.Across(*l.From) && isOwn(l) {
 					cut.to = min(cut.to, *l.From)
@@ -104,12 +104,12 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 		switch {
 		case i < 0:
 		case found[i].aborted:
-			found[i].cause = words.When(t.State != replica.TransactionAborted, export.CauseMarkerLost)
-		case t.State == replica.TransactionCommitted:
+			found[i].cause = words.When(t.State != transactions.Aborted, export.CauseMarkerLost)
+		case t.State == transactions.Committed:
 			found[i].cause = ""
-		case t.State == replica.TransactionAborted:
+		case t.State == transactions.Aborted:
 			found[i].cause = export.CauseAbortedLater
-		case t.State == replica.TransactionOpen:
+		case t.State == transactions.Open:
 			found[i].cause = export.CauseMarkerLost
 		}
 	}
@@ -117,8 +117,8 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 }
 
 // holderWithRecords returns another holder of the lost marker if only its bundle has the transaction's first records.
-func (c *splitTransaction) holderWithRecords(p *incident.Partition) *incident.Copy {
-	for _, other := range slices.Concat([]*incident.Copy{c.holder}, p.ReadableLive()) {
+func (c *splitTransaction) holderWithRecords(p *model.Partition) *model.Copy {
+	for _, other := range slices.Concat([]*model.Copy{c.holder}, p.ReadableLive()) {
 		holdsMarker := other == c.holder || slices.Contains(c.loss.Copies, other.Ref())
 		holdsFirst := other == c.holder || other.Log.LogStartOffset <= c.from && other.EpochAt(c.from) == c.holder.EpochAt(c.from)
 		if holdsMarker && holdsFirst && other.Log.Lacks(c.from, c.to, bundle.Records) == nil {

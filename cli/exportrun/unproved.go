@@ -7,14 +7,16 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/export"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/visibility"
 	"kafsck/replica"
-	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // gradeUnproved is the value of --grade for the records that consumers do not get, although no file proves that they were
@@ -29,7 +31,7 @@ func (o *Options) isForRestore() bool { return o.Lost && !o.IsUnproved() }
 
 // exportUnproved writes the records of a partition's hanging transactions whose outcome is unknown, and those that the closing
 // check asks for.
-func (x *Exporter) exportUnproved(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+func (x *Exporter) exportUnproved(ctx context.Context, p *model.Partition, out *inventory.ExportedPartition) error {
 	pieces := x.unprovedPieces(p)
 	sources, offsets := x.sourcesOf(p, pieces)
 	if sources = x.collectedPart(p, sources); len(sources) == 0 {
@@ -47,7 +49,7 @@ func (x *Exporter) exportUnproved(ctx context.Context, p *incident.Partition, ou
 	}
 	wanted := func(s *export.Source, r *export.Record) bool {
 		if r.Transactional {
-			r.State = export.Open // any marker after it is that of another transaction
+			r.State = visibility.Open // any marker after it is that of another transaction
 		}
 		return !r.Control && spans.OverlapsMerged(offsets[s.Log], r.Offset, r.Offset+1) && x.keepsLost(s, r)
 	}
@@ -56,7 +58,7 @@ func (x *Exporter) exportUnproved(ctx context.Context, p *incident.Partition, ou
 }
 
 // unprovedPieces returns the batches by their offsets. Some may be listed twice.
-func (x *Exporter) unprovedPieces(p *incident.Partition) (list []keep.Piece) {
+func (x *Exporter) unprovedPieces(p *model.Partition) (list []keep.Piece) {
 	if c := x.Scope.Closing; c != nil && c.Check != nil {
 		for _, g := range c.Check.Unsaved {
 			if g.Partition.Name == p.Name && g.Partition.TopicID == p.TopicID {
@@ -73,7 +75,7 @@ func (x *Exporter) unprovedPieces(p *incident.Partition) (list []keep.Piece) {
 
 // sourcesOf returns the sources that cover ascending pieces, and the offsets to take from each log. Each source has to look for
 // the markers after it, so one reads on across the batches of other producers.
-func (x *Exporter) sourcesOf(p *incident.Partition, pieces []keep.Piece) (sources []*export.Source, offsets map[*replica.Log][]replica.Span) {
+func (x *Exporter) sourcesOf(p *model.Partition, pieces []keep.Piece) (sources []*export.Source, offsets map[*replica.Log][]replica.Span) {
 	const maxSkipped = 100_000
 	taken := keep.Holding{}
 	offsets = map[*replica.Log][]replica.Span{}
@@ -83,7 +85,7 @@ func (x *Exporter) sourcesOf(p *incident.Partition, pieces []keep.Piece) (source
 		for _, span := range taken.Lacks(piece.From, piece.To, piece.Epoch) {
 			s := newest[l]
 			if s == nil || span.From-s.To > maxSkipped || l.Lacks(s.To, span.To, bundle.Records) != nil {
-				s = x.source(p, piece.Copy, hangingIn(new(incident.Transactions)))
+				s = x.source(p, piece.Copy, hangingIn(new(txns.Transactions)))
 				s.From = span.From
 				s.Lost = &export.Lost{Committed: string(commitment.Unknown), Acknowledged: string(commitment.AckedUnknown), Cause: export.CauseUnproved,
 					Mark: export.Mark{Kind: export.NotCompared, Offset: -1}}
@@ -100,8 +102,8 @@ func (x *Exporter) sourcesOf(p *incident.Partition, pieces []keep.Piece) (source
 
 // batchesOf returns the batches of an open transaction. If they cannot be listed, it returns all its offsets, so that reading
 // those reports why.
-func batchesOf(p *incident.Partition, t incident.Unproved) (list []keep.Piece) {
-	c, _ := lists.Find(p.ReadableLive(), func(c *incident.Copy) bool { return c.Broker == t.Holder })
+func batchesOf(p *model.Partition, t model.Unproved) (list []keep.Piece) {
+	c, _ := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker == t.Holder })
 	for b, err := range c.Log.Blocks(t.First, t.Last+1) {
 		if err != nil {
 			return []keep.Piece{{Span: replica.Span{From: t.First, To: t.Last + 1}, Epoch: c.EpochAt(t.First), Copy: c}}

@@ -10,6 +10,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
@@ -39,7 +40,7 @@ type missingRange struct {
 	Records int64  `json:"records"`
 }
 
-func rangeOf(old *incident.Partition, lost *closing.Gap) missingRange {
+func rangeOf(old *model.Partition, lost *closing.Gap) missingRange {
 	if lost == nil {
 		return missingRange{TopicID: old.TopicID}
 	}
@@ -47,7 +48,7 @@ func rangeOf(old *incident.Partition, lost *closing.Gap) missingRange {
 }
 
 // covers reports whether all records of a gap were missing or in danger. lost is nil for the entire partition.
-func (s *Scope) covers(old *incident.Partition, lost *closing.Gap) bool {
+func (s *Scope) covers(old *model.Partition, lost *closing.Gap) bool {
 	safe, wasInService := s.Safe[old.Name][old.TopicID]
 	switch {
 	case lost == nil:
@@ -107,7 +108,7 @@ func scopeOf(ctx context.Context, s *Stored, inc *incident.Incident, rounds []Ro
 
 // Accepts implements closing.Options.Accepts. An answer of this command covers whatever is missing now, which it notes
 // for its scope. A stored one covers only its scope, because logs can lose records while the metadata stay the same.
-func (r *Run) Accepts(evidence int, old *incident.Partition, lost *closing.Gap) bool {
+func (r *Run) Accepts(evidence int, old *model.Partition, lost *closing.Gap) bool {
 	for i := range r.fresh {
 		if s := &r.fresh[i]; s.accepts(old.Topic) {
 			s.noteMissing(old.Name, rangeOf(old, lost))

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/cli/repairrun"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
@@ -43,7 +44,7 @@ func (r *Run) lacksKeptRecords(inc *incident.Incident) bool {
 // they are now, and compares them with the kept bundles itself.
 func (r *Run) mayHaveRecovered(inc *incident.Incident) bool {
 	isClosing := r.wasClosed || r.command.Closes || len(r.Receipts()) > 0
-	hidesStarts := slices.ContainsFunc(inc.Clusters, func(cl *incident.Cluster) bool { return cl.State == nil })
+	hidesStarts := slices.ContainsFunc(inc.Clusters, func(cl *model.Cluster) bool { return cl.State == nil })
 	allRun := len(nodes.Of(inc).Locked()) >= len(inc.Case.Brokers)
 	mayHaveStarted := hidesStarts || allRun || StartedSince(inc, r.Latest().Moment, -1)
 	return isClosing || mayHaveStarted

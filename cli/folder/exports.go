@@ -11,7 +11,7 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/segment"
@@ -49,7 +49,7 @@ func (p *Progress) addExport(name string, read func() (*input.SavedFile, error))
 	if err != nil {
 		return err
 	}
-	if x.ClusterID != "" && !slices.ContainsFunc(p.inc.Clusters, func(cl *incident.Cluster) bool { return cl.ID == "" || cl.ID == x.ClusterID }) {
+	if x.ClusterID != "" && !slices.ContainsFunc(p.inc.Clusters, func(cl *model.Cluster) bool { return cl.ID == "" || cl.ID == x.ClusterID }) {
 		return errors.New("it is from another cluster, " + x.ClusterID)
 	}
 	if x.IsUnproved || slices.Contains(incidentdir.Unproved(filepath.Dir(name)), filepath.Clean(name)) {

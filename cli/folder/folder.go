@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"kafsck/cli/console"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/files/textfile"
@@ -78,7 +78,7 @@ func Open(path string) (*Folder, error) {
 }
 
 // Create makes a new folder, which must lie outside the inputs.
-func Create(path string, cl *incident.Cluster, inputs []string) (*Folder, error) {
+func Create(path string, cl *model.Cluster, inputs []string) (*Folder, error) {
 	dir, err := console.CreateDir(path, inputs)
 	if err != nil {
 		return nil, err

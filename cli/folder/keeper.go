@@ -7,7 +7,7 @@ import (
 	"kafsck/cli/collect"
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/parse"
@@ -21,7 +21,7 @@ type Keeper struct {
 
 	run      *Run
 	requests []collect.Request
-	ranges   []incident.RecordRange
+	ranges   []model.RecordRange
 	limit    int64
 }
 
@@ -34,7 +34,7 @@ func (r *Run) NewKeeper() *Keeper {
 }
 
 // Add notes the records of a partition that some replica lacks.
-func (k *Keeper) Add(ctx context.Context, p *incident.Partition) {
+func (k *Keeper) Add(ctx context.Context, p *model.Partition) {
 	k.requests = append(k.requests, collect.KeepRequests(ctx, p, k.limit)...)
 	for _, x := range p.Facts.Unkept {
 		if !x.InBundle && x.Bytes <= k.limit {

@@ -15,7 +15,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/incidentdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // readPlans reads the plans. The newest one is pending if the inputs do not show its changes.
@@ -75,13 +75,13 @@ func (r *Run) current(plans []runbook.Planned, named int) []runbook.Planned {
 	return plans[:named+len(own)]
 }
 
-func hasWork(p *repair.Plan) bool {
+func hasWork(p *plan.Plan) bool {
 	return len(p.Actions) > 0 && (p.Continuation == nil || !p.Continuation.Needless)
 }
 
 // refusesDamage reports whether a plan has no action, although it has met a finding for which a verdict asks for one.
-func refusesDamage(p *repair.Plan) bool {
-	isDamage := func(l repair.Left) bool {
+func refusesDamage(p *plan.Plan) bool {
+	isDamage := func(l plan.Left) bool {
 		return check.Planned(&finding.Finding{Code: finding.Code(l.Code), Severity: finding.Damage})
 	}
 	return len(p.Actions) == 0 && slices.ContainsFunc(p.Left, isDamage)
@@ -90,7 +90,7 @@ func refusesDamage(p *repair.Plan) bool {
 // isPending reports whether a plan was made from inputs like the present ones. In a folder, a plan without work counts
 // too, so that the steps do not ask for it again.
 func (p *Progress) isPending(x *runbook.Planned) bool {
-	c := cmp.Or(x.Plan.Continuation, new(repair.Continuation))
+	c := cmp.Or(x.Plan.Continuation, new(plan.Continuation))
 	x.Needless = c.Needless
 	if hasWork(x.Plan) {
 		return repairrun.IsUnapplied(x.Plan, p.inc.Case)
@@ -113,8 +113,8 @@ func (r *Run) AppliedBefore(plans []runbook.Planned, earlier []string) []runbook
 	return slices.DeleteFunc(slices.Clone(plans), func(p runbook.Planned) bool { return r.placeOfPlan(p).round >= round })
 }
 
-func hasMoved(p *repair.Plan) bool {
-	return slices.ContainsFunc(p.Roots, func(r repair.Root) bool {
+func hasMoved(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.Roots, func(r plan.Root) bool {
 		_, err := os.Stat(r.Path)
 		return err != nil && !r.New && !r.Bundle
 	})

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"kafsck/internal/answer/runbook"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestAPlanWithoutWorkHoldsUntilABrokerStartsByTheClustersClock(t *testing.T) {
@@ -18,7 +18,7 @@ func TestAPlanWithoutWorkHoldsUntilABrokerStartsByTheClustersClock(t *testing.T)
 	p := &Progress{inc: inc, run: r}
 	beforeAllStarts := time.UnixMilli(r.Moment.TimeMs).Add(-time.Hour)
 	for endMs, want := range map[int64]bool{r.Moment.TimeMs: true, beforeAllStarts.UnixMilli(): false} {
-		plan := &repair.Plan{Made: beforeAllStarts, Continuation: &repair.Continuation{Evidence: r.NextRound(), EvidenceMs: endMs}}
+		plan := &plan.Plan{Made: beforeAllStarts, Continuation: &plan.Continuation{Evidence: r.NextRound(), EvidenceMs: endMs}}
 		if got := p.isPending(&runbook.Planned{Plan: plan}); got != want {
 			t.Errorf("a plan on metadata up to %d is pending: %v", endMs, got)
 		}

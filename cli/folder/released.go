@@ -10,7 +10,7 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // This file has what is needed only for the folders of earlier releases. They kept no history, so the order of their
@@ -18,7 +18,7 @@ import (
 
 // guessRoundOfPlan reads the round from the name that a plan gives to the next one. It is -1 for a plan that was made
 // without a folder.
-func guessRoundOfPlan(p *repair.Plan) int {
+func guessRoundOfPlan(p *plan.Plan) int {
 	if p.Continuation == nil {
 		return -1
 	}
@@ -26,10 +26,10 @@ func guessRoundOfPlan(p *repair.Plan) int {
 	return next - 1
 }
 
-func guessOrderOfPlans(a, b *repair.Plan) int { return a.Made.Compare(b.Made) }
+func guessOrderOfPlans(a, b *plan.Plan) int { return a.Made.Compare(b.Made) }
 
 // guessEvidenceMs stands in for Continuation.EvidenceMs.
-func guessEvidenceMs(p *repair.Plan) int64 { return p.Made.UnixMilli() }
+func guessEvidenceMs(p *plan.Plan) int64 { return p.Made.UnixMilli() }
 
 // guessPlaceOfExport takes an export for one of the newest evidence, after all plans, so that a repetition is noticed.
 func (p *Progress) guessPlaceOfExport() place {

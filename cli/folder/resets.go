@@ -3,7 +3,7 @@ package folder
 import (
 	"kafsck/incident"
 	"kafsck/kraft"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // InServiceSinceMs returns the time from which a group's commits can refer to the logs that a plan has repaired. That is
@@ -11,7 +11,7 @@ import (
 //
 // The end of that evidence would be too early: a power cut can take the last half minute of the metadata, and leave later
 // commits. If the metadata do not date the start, only the operator's clock is left.
-func InServiceSinceMs(p *repair.Plan, inc *incident.Incident) int64 {
+func InServiceSinceMs(p *plan.Plan, inc *incident.Incident) int64 {
 	if p.Continuation == nil || p.Continuation.EvidenceMs <= 0 {
 		return p.Made.UnixMilli()
 	}
@@ -23,7 +23,7 @@ func InServiceSinceMs(p *repair.Plan, inc *incident.Incident) int64 {
 }
 
 // firstStartAfter returns the first registration of a broker that a plan changes after the plan's evidence, or nil.
-func firstStartAfter(p *repair.Plan, inc *incident.Incident) (first *kraft.BrokerEvent) {
+func firstStartAfter(p *plan.Plan, inc *incident.Incident) (first *kraft.BrokerEvent) {
 	repaired := map[int32]bool{}
 	for i := range p.Actions {
 		if id := p.Roots[p.Actions[i].Root].Broker; id != nil {

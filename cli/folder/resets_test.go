@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Broker 1 is down in the plan's evidence, and has started in the later one.
@@ -15,10 +15,10 @@ func TestTheOperatorsClockDoesNotDateARepair(t *testing.T) {
 	later, err := r.command.peek([]string{filepath.Join(d.recording, healed)})
 	d.must(err)
 	defer later.Case.Close()
-	plan := &repair.Plan{
-		Roots:        []repair.Root{{Broker: new(int32(1))}},
-		Actions:      []repair.Action{{Kind: repair.Extend}},
-		Continuation: &repair.Continuation{EvidenceMs: r.Moment.TimeMs},
+	plan := &plan.Plan{
+		Roots:        []plan.Root{{Broker: new(int32(1))}},
+		Actions:      []plan.Action{{Kind: plan.Extend}},
+		Continuation: &plan.Continuation{EvidenceMs: r.Moment.TimeMs},
 	}
 	for _, clockOffset := range []time.Duration{-24 * time.Hour, 0, 24 * time.Hour} {
 		plan.Made = time.UnixMilli(r.Moment.TimeMs).Add(clockOffset)

@@ -3,7 +3,7 @@ package folder
 import (
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/keep"
 	"kafsck/replica"
@@ -37,7 +37,7 @@ func TestAnAnswerHoldsForItsEvidence(t *testing.T) {
 
 func TestAcceptedLossCoversOnlyWhatWasInDanger(t *testing.T) {
 	d := fromCopies(t, elected)
-	var old *incident.Partition
+	var old *model.Partition
 	for p := range d.open(d.enter("accept-loss *")).Partitions(t.Context()) {
 		if p.Name == partition {
 			old = p
@@ -77,7 +77,7 @@ func TestAcceptedLossDoesNotCoverRecordsThatWereBack(t *testing.T) {
 	d.copy(healed, "in")
 	r, err := Enter("f", d.command("accept-loss *", "running 1", "running 2"))
 	d.must(err)
-	var old *incident.Partition
+	var old *model.Partition
 	for p := range d.open(r).Partitions(t.Context()) {
 		if p.Name == partition {
 			old = p

@@ -15,7 +15,7 @@ import (
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/incidentdir"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // namedFiles is how many files a message names.
@@ -231,8 +231,8 @@ func (f *Folder) followsPlan(r *Round) bool {
 	})
 }
 
-func changesMetadata(p *repair.Plan) bool {
-	return p.ReplacesMetadata() || slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return strings.HasPrefix(a.Partition, metalog.Topic) })
+func changesMetadata(p *plan.Plan) bool {
+	return p.ReplacesMetadata() || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return strings.HasPrefix(a.Partition, metalog.Topic) })
 }
 
 // RefusePlainRead returns an error if inputs are the folder of an incident that cannot be used as one. Its rounds would

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/cli/dump"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/search"
 	"kafsck/logdir"
 )
@@ -23,9 +23,9 @@ type log struct {
 // logCopy is the segments of a log that have the same directory and suffix, in the order of their offsets.
 type logCopy struct {
 	dir     string
-	broker  *incident.BrokerRef // nil if unknown
-	topicID string              // "" if unknown
-	aside   string              // why Kafka does not serve these files, such as ".deleted"; "" if it does
+	broker  *model.BrokerRef // nil if unknown
+	topicID string           // "" if unknown
+	aside   string           // why Kafka does not serve these files, such as ".deleted"; "" if it does
 	files   []dump.LogFile
 	names   map[string]bool // of the files
 	caveats search.Caveats  // of the files that were searched so far

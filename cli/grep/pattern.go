@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/words"
-	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // maxPatternFile is the size in bytes of the largest file for -f. It holds about 450,000 UUIDs.
@@ -60,7 +60,7 @@ func readPatternFile(a *console.App, name string) ([]string, error) {
 
 // compile returns the pattern for the alternatives and the flags.
 func (o *Options) compile(lines []string) (p *pattern.Pattern, err error) {
-	opt := pattern.Options{IgnoreCase: o.IgnoreCase, Words: o.Words, Grep: true, JSON: true, Base64: report.ValueFormat(o.Values) == report.ValueBase64}
+	opt := pattern.Options{IgnoreCase: o.IgnoreCase, Words: o.Words, Grep: true, JSON: true, Base64: dumptext.ValueFormat(o.Values) == dumptext.ValueBase64}
 	if o.Fixed {
 		p, err = pattern.Compile(lines, nil, opt)
 	} else {

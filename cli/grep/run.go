@@ -12,7 +12,7 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/dump"
 	"kafsck/cli/input"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/pattern"
 	"kafsck/internal/base/quietterm"
@@ -21,6 +21,7 @@ import (
 	"kafsck/internal/search"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/dumptext"
 )
 
 // Options are the pattern and the flags of kafsck grep.
@@ -47,7 +48,7 @@ type run struct {
 	where      *dump.RecordFilter
 	marker     *dump.Marker
 	json       *report.JSON // nil for text
-	text       report.MatchText
+	text       dumptext.MatchText
 	onTerminal bool
 	line       []byte
 	progress   *console.Progress
@@ -81,13 +82,13 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	if where != nil {
 		q.Where = where.Condition
 	}
-	values := report.ValueFormat(opt.Values)
-	schemas, err := dump.LoadSchemas(ctx, a, opt.Schemas, paths, dump.SchemaUse{Shows: values == report.ValueSchema, Searches: true, Filter: where})
+	values := dumptext.ValueFormat(opt.Values)
+	schemas, err := dump.LoadSchemas(ctx, a, opt.Schemas, paths, dump.SchemaUse{Shows: values == dumptext.ValueSchema, Searches: true, Filter: where})
 	if err != nil {
 		return err
 	}
 	g := &run{app: a, opt: opt, pattern: p, where: where, onTerminal: console.IsTerminal(a.RawOut)}
-	g.text = report.MatchText{Finder: p, Values: values, Colour: g.onTerminal && allowsColour(), Shorten: g.onTerminal && !opt.Full}
+	g.text = dumptext.MatchText{Finder: p, Values: values, Colour: g.onTerminal && allowsColour(), Shorten: g.onTerminal && !opt.Full}
 	if a.JSON && !a.Quiet {
 		g.json = a.JSONWriter("grep")
 		g.unsearched.JSON = g.json
@@ -153,7 +154,7 @@ func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 		files = append(files, h.In.file)
 	}
 	rec.Visibility = g.marker.FactsOf(ctx, first.Record, files...)
-	var brokers []incident.BrokerRef
+	var brokers []model.BrokerRef
 	var names []string
 	for _, h := range same {
 		if b := h.In.copy.broker; b != nil && !slices.Contains(brokers, *b) {
@@ -166,7 +167,7 @@ func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 		return g.json.Err()
 	}
 	noun := words.Plural(len(names), "broker ", "brokers ")
-	if !slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.Known }) {
+	if !slices.ContainsFunc(brokers, func(b model.BrokerRef) bool { return b.Known }) {
 		noun = "in " // A copy without a broker id has only its folder's name.
 	}
 	g.line = g.text.Append(g.line[:0], l.name, words.Prefixed(noun, strings.Join(names, ",")), &rec, first.Fault)
@@ -178,8 +179,8 @@ func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 
 // decode returns a record as it is shown. Unless the user has chosen a format, a key or value with a schema is shown decoded,
 // except where that would hide the match.
-func (g *run) decode(h *hit) report.DumpRecord {
-	isAuto := g.text.Values == report.ValueAuto
+func (g *run) decode(h *hit) dumptext.DumpRecord {
+	isAuto := g.text.Values == dumptext.ValueAuto
 	rec := h.In.file.Decode(h.Record, isAuto || h.In.file.ShowsDecoded, g.opt.IsForPeople(g.app))
 	if !isAuto {
 		return rec

@@ -2,23 +2,23 @@ package input
 
 import (
 	"kafsck/cli/console"
-	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/incidentdir"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/segment"
 )
 
 // ReadKnown reads the files of --known. It returns nil if there are none.
-func ReadKnown(a *console.App, values []string) (*incident.KnownList, error) {
+func ReadKnown(a *console.App, values []string) (*knownfile.List, error) {
 	if len(values) == 0 {
 		return nil, nil
 	}
-	list := &incident.KnownList{}
+	list := &knownfile.List{}
 	return list, AddKnown(a, list, values...)
 }
 
 // AddKnown adds files to a list. The folder of an incident stands for its receipts and recorded losses.
-func AddKnown(a *console.App, list *incident.KnownList, values ...string) error {
+func AddKnown(a *console.App, list *knownfile.List, values ...string) error {
 	var names []string
 	for _, value := range values {
 		if incidentdir.Is(value) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/properties"
@@ -16,7 +16,7 @@ import (
 
 // LogDirsOf returns the directories among the arguments, and those that the properties files among them name. It does
 // not check the other settings, which are Kafka's to refuse.
-func LogDirsOf(a *console.App, args []string) (dirs []string, files []incident.PropertiesFile, failed []logdir.PathError) {
+func LogDirsOf(a *console.App, args []string) (dirs []string, files []clusterstate.Properties, failed []logdir.PathError) {
 	for _, arg := range args {
 		if info, err := os.Stat(arg); err != nil || info.IsDir() {
 			dirs = lists.AppendNew(dirs, filepath.Clean(arg))
@@ -36,7 +36,7 @@ func LogDirsOf(a *console.App, args []string) (dirs []string, files []incident.P
 			continue
 		}
 		dirs = lists.AppendNew(dirs, named...)
-		files = append(files, incident.PropertiesFile{File: arg, Values: settings})
+		files = append(files, clusterstate.Properties{File: arg, Values: settings})
 	}
 	return dirs, files, failed
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/lostfound"
 	"kafsck/internal/logs/unnamed"
 	"kafsck/logdir"
@@ -15,7 +15,7 @@ import (
 
 // LostFound returns the function that looks into the lost+found folders of the inputs. It reads them again only if it is
 // told of other damage.
-func LostFound(c *logdir.Case, clusters []*incident.Cluster) func(short map[string][]string, hasLoss bool) []unnamed.Folder {
+func LostFound(c *logdir.Case, clusters []*model.Cluster) func(short map[string][]string, hasLoss bool) []unnamed.Folder {
 	var mu sync.Mutex
 	results := map[string][]unnamed.Folder{}
 	return func(short map[string][]string, hasLoss bool) []unnamed.Folder {
@@ -34,7 +34,7 @@ func LostFoundAt(paths []string) []unnamed.Folder {
 	return asTyped(paths, unnamed.Find(emptyPlaces(paths)))
 }
 
-func placesOf(c *logdir.Case, clusters []*incident.Cluster, short map[string][]string, hasLoss bool) (places []unnamed.Place) {
+func placesOf(c *logdir.Case, clusters []*model.Cluster, short map[string][]string, hasLoss bool) (places []unnamed.Place) {
 	paths := slices.Clone(c.Inputs)
 	typed := Locate(c)
 	for _, e := range c.Errors {

@@ -26,11 +26,11 @@ const minISRKey = "min.insync.replicas"
 // default, and a test for the role of the nodes that apply it.
 var clusterWide = []struct {
 	key, fallback string
-	applies       func(incident.PropertiesFile) bool
+	applies       func(clusterstate.Properties) bool
 }{
-	{minISRKey, "1", incident.PropertiesFile.IsBroker},
-	{"transaction.max.timeout.ms", "900000", incident.PropertiesFile.IsBroker},
-	{"unclean.leader.election.enable", "false", incident.PropertiesFile.IsController},
+	{minISRKey, "1", clusterstate.Properties.IsBroker},
+	{"transaction.max.timeout.ms", "900000", clusterstate.Properties.IsBroker},
+	{"unclean.leader.election.enable", "false", clusterstate.Properties.IsController},
 }
 
 // ReadServerProperties reads the files of --server-properties, which must agree on clusterWide.
@@ -50,13 +50,13 @@ func ReadServerProperties(a *console.App, values []string, opt *incident.Options
 		case err != nil:
 			return exit.Usagef("--server-properties: %v", err)
 		}
-		opt.PropertyFiles = append(opt.PropertyFiles, incident.PropertiesFile{File: file.name, Values: settings})
+		opt.PropertyFiles = append(opt.PropertyFiles, clusterstate.Properties{File: file.name, Values: settings})
 	}
 	if len(opt.PropertyFiles) == 0 {
 		return exit.Usagef("--server-properties: no broker's .properties file in %s", strings.Join(values, ", "))
 	}
 	for _, s := range clusterWide {
-		value := func(f incident.PropertiesFile) string { return parse.Word(cmp.Or(f.Values[s.key], s.fallback)) }
+		value := func(f clusterstate.Properties) string { return parse.Word(cmp.Or(f.Values[s.key], s.fallback)) }
 		applying := preferred(opt.PropertyFiles, s.applies)
 		for _, other := range applying[1:] {
 			if x, y := value(applying[0]), value(other); x != y {
@@ -64,7 +64,7 @@ func ReadServerProperties(a *console.App, values []string, opt *incident.Options
 			}
 		}
 	}
-	ofBroker := preferred(opt.PropertyFiles, incident.PropertiesFile.IsBroker)[0]
+	ofBroker := preferred(opt.PropertyFiles, clusterstate.Properties.IsBroker)[0]
 	opt.ServerProperties = ofBroker.Values
 	switch value, set := ofBroker.Values[minISRKey]; {
 	case !set:
@@ -77,11 +77,11 @@ func ReadServerProperties(a *console.App, values []string, opt *incident.Options
 }
 
 // preferred returns the files for which hasRole is true, or all files if there is no such file.
-func preferred(files []incident.PropertiesFile, hasRole func(incident.PropertiesFile) bool) []incident.PropertiesFile {
+func preferred(files []clusterstate.Properties, hasRole func(clusterstate.Properties) bool) []clusterstate.Properties {
 	if !slices.ContainsFunc(files, hasRole) {
 		return files
 	}
-	return slices.DeleteFunc(slices.Clone(files), func(f incident.PropertiesFile) bool { return !hasRole(f) })
+	return slices.DeleteFunc(slices.Clone(files), func(f clusterstate.Properties) bool { return !hasRole(f) })
 }
 
 func readSettings(a *console.App, name string) (serverprops.Settings, error) {

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
 )
 
 // maxDocument is the size in bytes of the largest gaps.json or repair.json that is read.
@@ -20,9 +20,9 @@ const maxDocument = 64 << 20
 
 // SalvageGaps reads the gaps.json that kafsck salvage leaves next to the log directories that it
 // makes. The file only helps to explain findings, so a missing or invalid one is ignored.
-func SalvageGaps(c *logdir.Case) map[string][]incident.SalvageGap {
-	lists := map[string]*repair.Salvaged{}
-	out := map[string][]incident.SalvageGap{}
+func SalvageGaps(c *logdir.Case) map[string][]model.SalvageGap {
+	lists := map[string]*plan.Salvaged{}
+	out := map[string][]model.SalvageGap{}
 	for p := range c.AllPartitions() {
 		if p.HostPath == "" {
 			continue
@@ -38,7 +38,7 @@ func SalvageGaps(c *logdir.Case) map[string][]incident.SalvageGap {
 		}
 		if x := inGapList(list, p); x != nil {
 			for _, g := range x.Gaps {
-				out[p.HostPath] = append(out[p.HostPath], incident.SalvageGap{From: g.From, To: g.To, Unproven: g.Why == repair.GapUnproven})
+				out[p.HostPath] = append(out[p.HostPath], model.SalvageGap{From: g.From, To: g.To, Unproven: g.Why == plan.GapUnproven})
 			}
 		}
 	}
@@ -46,8 +46,8 @@ func SalvageGaps(c *logdir.Case) map[string][]incident.SalvageGap {
 }
 
 // inGapList finds a partition directory in a gap list. The topic id decides between entries of the same name.
-func inGapList(list *repair.Salvaged, p *logdir.Partition) *repair.SalvagedPartition {
-	var found *repair.SalvagedPartition
+func inGapList(list *plan.Salvaged, p *logdir.Partition) *plan.SalvagedPartition {
+	var found *plan.SalvagedPartition
 	for i := range list.Partitions {
 		x := &list.Partitions[i]
 		if x.Dir != filepath.Base(p.HostPath) {
@@ -64,8 +64,8 @@ func inGapList(list *repair.Salvaged, p *logdir.Partition) *repair.SalvagedParti
 	return found
 }
 
-func readGapList(name string) *repair.Salvaged {
-	var list repair.Salvaged
+func readGapList(name string) *plan.Salvaged {
+	var list plan.Salvaged
 	if !readDocument(name, &list) || list.Type != "salvage" || list.Version != 1 {
 		return nil
 	}
@@ -149,9 +149,9 @@ func reportsAbove(logDir string) (paths []string) {
 }
 
 // readDone reads a repair.json. The result has no Plan if the file is missing or invalid.
-func readDone(name string) *repair.Done {
-	d := &repair.Done{}
-	if !readDocument(name, d) || d.Version != repair.DoneVersion {
+func readDone(name string) *plan.Done {
+	d := &plan.Done{}
+	if !readDocument(name, d) || d.Version != plan.DoneVersion {
 		d.Plan = nil
 	}
 	return d
@@ -160,7 +160,7 @@ func readDone(name string) *repair.Done {
 // RepairNotes reports logs that a repair truncated below their high watermark. The repair lowered the
 // checkpoint too, so only the repair.json above them still shows the loss.
 func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
-	read := map[string]*repair.Done{}
+	read := map[string]*plan.Done{}
 	for p := range c.AllPartitions() {
 		if p.HostPath == "" || !in.Selects(p.Topic, p.Partition) {
 			continue
@@ -182,7 +182,7 @@ func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
 
 // droppedCommitted returns the committed offsets that a repair dropped from p, or nil. out is the repair's output
 // directory.
-func droppedCommitted(d *repair.Done, out string, p *logdir.Partition) *repair.PlanCommitted {
+func droppedCommitted(d *plan.Done, out string, p *logdir.Partition) *plan.PlanCommitted {
 	if d.Plan == nil {
 		return nil
 	}

@@ -20,6 +20,8 @@ import (
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/report"
+	"kafsck/report/inventory"
+	"kafsck/report/page"
 	"kafsck/segment"
 )
 
@@ -90,7 +92,7 @@ func Run(ctx context.Context, a *console.App, args []string, o *Options) error {
 	if a.Finished = err == nil; err != nil || a.Quiet {
 		return err
 	}
-	return report.ManifestWritten(a.Stdout, o.Out, n.files, n.bytes, leftOut(others), args)
+	return inventory.ManifestWritten(a.Stdout, o.Out, n.files, n.bytes, leftOut(others), args)
 }
 
 // leftOut counts the entries that have no checksum but may lead to data, such as symbolic links.
@@ -189,11 +191,11 @@ func printManifest(ctx context.Context, a *console.App, files, others []treeFile
 	if a.JSON && !a.Quiet {
 		j := a.JSONWriter("manifest")
 		n, err := hashFiles(ctx, a, files, func(l *treeFile, sum string) error {
-			j.InputFile(&report.InputFile{Path: l.name, File: &l.file, SHA256: sum})
+			j.InputFile(&inventory.InputFile{Path: l.name, File: &l.file, SHA256: sum})
 			return j.Err()
 		})
 		for i := range others {
-			j.InputFile(&report.InputFile{Path: others[i].name, File: &others[i].file})
+			j.InputFile(&inventory.InputFile{Path: others[i].name, File: &others[i].file})
 		}
 		return endManifest(a, j, n, err)
 	}
@@ -224,6 +226,6 @@ func endManifest(a *console.App, j *report.JSON, n total, err error) error {
 		return err
 	}
 	j.Errors(a.Unread)
-	j.Summary(&report.Scope{Bytes: n.bytes, Errors: len(a.Unread)}, a.Bits, false)
+	j.Summary(&page.Scope{Bytes: n.bytes, Errors: len(a.Unread)}, a.Bits, false)
 	return j.Err()
 }

@@ -20,6 +20,7 @@ import (
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/report"
+	"kafsck/report/inventory"
 )
 
 // readManifest reads the manifest that a flag names. It also returns the SHA-256 of the manifest
@@ -47,7 +48,7 @@ func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, 
 
 // compareWithList returns the state of every name in the list or the inputs. It reports and skips what it
 // cannot read.
-func compareWithList(ctx context.Context, a *console.App, files, others []treeFile, name string, entries []manifest.Entry) ([]report.InputFile, total, error) {
+func compareWithList(ctx context.Context, a *console.App, files, others []treeFile, name string, entries []manifest.Entry) ([]inventory.InputFile, total, error) {
 	if len(entries)+len(files)+len(others) == 0 {
 		return nil, total{}, exit.Usagef("%s is empty, and there are no files below the PATHs: nothing was compared", name)
 	}
@@ -95,10 +96,10 @@ func compareWithList(ctx context.Context, a *console.App, files, others []treeFi
 	if err != nil {
 		return nil, n, err
 	}
-	var out []report.InputFile
+	var out []inventory.InputFile
 	for p := range lists.Pointers(pairs) {
 		if sum, ok := sums[p.Path]; ok || p.File == nil || p.Listed == "" || p.File.Other != "" {
-			out = append(out, report.InputFile{Path: p.Path, File: p.File, SHA256: sum, Listed: p.Listed, Was: p.Was, State: p.State(sum)})
+			out = append(out, inventory.InputFile{Path: p.Path, File: p.File, SHA256: sum, Listed: p.Listed, Was: p.Was, State: p.State(sum)})
 		}
 	}
 	return out, n, nil
@@ -110,7 +111,7 @@ func verifyManifest(ctx context.Context, a *console.App, files, others []treeFil
 	if err != nil {
 		return err
 	}
-	v := &report.Verified{List: name, LeftOut: leftOut(others)}
+	v := &inventory.Verified{List: name, LeftOut: leftOut(others)}
 	var j *report.JSON
 	if a.JSON && !a.Quiet {
 		j = a.JSONWriter("manifest")
@@ -155,12 +156,12 @@ func Cite(ctx context.Context, a *console.App, name string, args []string) (*man
 		return nil, err
 	}
 	verified := func(e logdir.PathError) bool {
-		return slices.ContainsFunc(compared, func(f report.InputFile) bool { return f.Path == e.Path && f.State == manifest.Same })
+		return slices.ContainsFunc(compared, func(f inventory.InputFile) bool { return f.Path == e.Path && f.State == manifest.Same })
 	}
 	if len(lists.Without(a.Unread[unread:], verified)) > 0 {
 		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be verified against %s; omit --manifest to continue without verification", visible.Word(name))}
 	}
-	if i := slices.IndexFunc(compared, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
+	if i := slices.IndexFunc(compared, func(f inventory.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
 		return nil, exit.Refusedf("the inputs do not match %s (%s: %s). Give the same PATHs that the list was made from. To see all differences, run: %s",
 			visible.Word(name), visible.Word(compared[i].Path), compared[i].State, visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))
 	}

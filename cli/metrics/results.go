@@ -5,9 +5,11 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // Inputs is what is known before any partition is judged.
@@ -21,7 +23,7 @@ type Results struct {
 	Inputs
 	// Compared and Checked say whether the run compared replicas and looked for findings.
 	Compared, Checked bool
-	Scope             *report.Scope
+	Scope             *page.Scope
 	Unread            int
 
 	verdict   verdict.Case
@@ -34,7 +36,7 @@ type Results struct {
 }
 
 // Add counts a partition.
-func (r *Results) Add(p *incident.Partition) {
+func (r *Results) Add(p *model.Partition) {
 	r.verdict.Add(p)
 	for _, epoch := range p.Known.Elections {
 		if r.known == nil {
@@ -86,7 +88,7 @@ func (r *Results) lastUnclean() (ms int64) {
 // no readable cluster metadata.
 func HistoryOf(inc *incident.Incident) *History {
 	var total *History
-	for _, h := range inc.Histories(incident.HistoryOptions{}) {
+	for _, h := range inc.Histories(history.HistoryOptions{}) {
 		if total == nil && h.State != nil {
 			total = &History{Elections: map[Election]int64{}}
 		}

@@ -9,6 +9,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
@@ -48,7 +49,7 @@ func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFil
 		_, isTruncated := forks[fmt.Sprint(topic, "-", partition)]
 		return isTruncated
 	}
-	isInFile := func(c incident.CopyRef) bool {
+	isInFile := func(c model.CopyRef) bool {
 		return c.State == replica.Prestart && strings.HasPrefix(c.File, f.Path+"/")
 	}
 	graded := map[string]grading{}
@@ -57,11 +58,11 @@ func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFil
 		isJudged := own != nil && p.Ruling.Judged && len(p.Errors)+len(p.Undetermined) == 0
 		// The search ignores the logs of a deleted topic, and offsets that retention has passed meanwhile.
 		isSearched := isJudged && !p.Metadata.Foreign && p.StartOf(own) <= forks[p.Name].offset
-		kept, hasFile := lists.Find(p.Copies, func(c *incident.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
+		kept, hasFile := lists.Find(p.Copies, func(c *model.Copy) bool { return c.Readable() && isInFile(c.Ref()) })
 		if !isSearched || !hasFile || ctx.Err() != nil {
 			continue
 		}
-		losses := lists.Filter(p.Losses, func(l incident.Loss) bool { return slices.ContainsFunc(l.Copies, isInFile) })
+		losses := lists.Filter(p.Losses, func(l model.Loss) bool { return slices.ContainsFunc(l.Copies, isInFile) })
 		if gone := lostRange(forks[p.Name], losses); gone != nil {
 			graded[p.Name] = grading{lost: gone}
 		} else if resent, err := foundAgain(own, kept, forks[p.Name]); err == nil {
@@ -72,7 +73,7 @@ func gradeTruncations(ctx context.Context, c *logdir.Case, f *logdir.PrestartFil
 }
 
 // lostRange returns nil if none of the records may have been committed or were acknowledged.
-func lostRange(f fork, losses []incident.Loss) (gone *bundle.LostRange) {
+func lostRange(f fork, losses []model.Loss) (gone *bundle.LostRange) {
 	for _, l := range losses {
 		if !l.Counts() && !f.afterTakeover {
 			continue
@@ -88,7 +89,7 @@ func lostRange(f fork, losses []incident.Loss) (gone *bundle.LostRange) {
 }
 
 // foundAgain returns the truncated offsets whose records the log has in other batches.
-func foundAgain(own, kept *incident.Copy, f fork) ([]replica.Span, error) {
+func foundAgain(own, kept *model.Copy, f fork) ([]replica.Span, error) {
 	gone, err := diff.Missing(own.Content(), kept.Content(), f.offset, false)
 	if err != nil {
 		return nil, err
@@ -102,7 +103,7 @@ func foundAgain(own, kept *incident.Copy, f fork) ([]replica.Span, error) {
 
 // harmlessGrade takes losses that were never committed. The search is silent on the records that compaction may have
 // removed, so the result is nil if there are any, unless the elections were clean.
-func harmlessGrade(f fork, losses []incident.Loss, resent []replica.Span) *bundle.Grade {
+func harmlessGrade(f fork, losses []model.Loss, resent []replica.Span) *bundle.Grade {
 	g := &bundle.Grade{From: f.offset}
 	for _, s := range resent {
 		g.Resent = append(g.Resent, bundle.GradedRange{From: s.From, To: s.To})

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/internal/logs/keptend"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // needsNoRepairBeforeHoles looks for damage without reading the holes of preallocated segments. It returns false if
@@ -31,6 +31,6 @@ func needsNoRepairBeforeHoles(ctx context.Context, c *logdir.Case, version strin
 	for file, size := range sizes {
 		file.Size = size
 	}
-	isNeeded := func(p outcome[string, *repair.Plan]) bool { return p.err != nil || len(p.value.Actions) > 0 }
+	isNeeded := func(p outcome[string, *plan.Plan]) bool { return p.err != nil || len(p.value.Actions) > 0 }
 	return err == nil && !slices.ContainsFunc(plans, isNeeded)
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/testing/fixture"
@@ -203,7 +204,7 @@ func (x *life) gradeByChance(_ context.Context, _ *logdir.Case, _ *logdir.Presta
 		case 2, 3:
 			grades[name] = grading{harmless: harmlessGrade(f, nil, []replica.Span{{From: f.offset, To: f.end}})}
 		default:
-			grades[name] = grading{harmless: harmlessGrade(f, []incident.Loss{{From: &f.offset, To: &f.end}}, nil)}
+			grades[name] = grading{harmless: harmlessGrade(f, []model.Loss{{From: &f.offset, To: &f.end}}, nil)}
 		}
 	}
 	return grades
@@ -267,7 +268,7 @@ func (x *life) checkLostRecords() {
 // checkGrades fails if a committed record is said never to have been committed.
 func (x *life) checkGrades() {
 	for p := range incident.Open(open(x.T, x.dir), incident.Options{Compare: true, Running: []int32{1}}).Partitions(x.Context()) {
-		for _, l := range lists.Without(p.Losses, func(l incident.Loss) bool { return l.Counts() }) {
+		for _, l := range lists.Without(p.Losses, func(l model.Loss) bool { return l.Counts() }) {
 			for _, r := range x.lost {
 				isInRange := *l.From <= r.offset && r.offset < *l.To
 				if isInRange && r.topic == p.Topic && slices.Contains(l.Epochs, r.epoch) {

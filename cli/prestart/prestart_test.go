@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
@@ -94,7 +95,7 @@ func carry(t *testing.T, r *Result, to string) {
 	}
 }
 
-func lostRecords(t *testing.T, dir string, running ...int32) (held int64, losses []incident.Loss) {
+func lostRecords(t *testing.T, dir string, running ...int32) (held int64, losses []model.Loss) {
 	for p := range incident.Open(open(t, dir), incident.Options{Compare: true, Running: running}).Partitions(t.Context()) {
 		if len(p.Errors) > 0 {
 			t.Fatal(p.Errors)

@@ -12,11 +12,13 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/archive"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
 )
 
 // fatalCodes are the findings that, as damage, stop a start or make the broker delete records, and whose repair changes
@@ -67,13 +69,13 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 	looking, cancel := context.WithTimeout(ctx, opt.Timeout)
 	defer cancel()
 	c, err := await(looking, func() (*logdir.Case, error) { return logdir.Discover(n.paths(), logdir.Options{AsBroker: true}) })
-	var plans []outcome[string, *repair.Plan]
+	var plans []outcome[string, *plan.Plan]
 	if err == nil {
 		defer c.Close()
 		if hasMalformedCheckpoint(c) {
 			looking = ctx // giving up would not let the broker start
 		}
-		plans, err = await(looking, func() ([]outcome[string, *repair.Plan], error) {
+		plans, err = await(looking, func() ([]outcome[string, *plan.Plan], error) {
 			if needsNoRepairBeforeHoles(looking, c, opt.Version) {
 				return nil, nil
 			}
@@ -98,34 +100,34 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 
 // apply carries out the plan of one log directory. If the actions of a log fail their verification, it reports that log
 // and repairs the rest, unless a start would then delete records of it.
-func (r *Result) apply(ctx context.Context, plan *repair.Plan, opt Options) error {
-	for len(plan.Actions) > 0 {
-		_, err := await(context.WithoutCancel(ctx), func() (*repair.Done, error) {
-			return apply.Run(ctx, plan, apply.Options{InPlace: true, LeaveTails: true, Kafsck: opt.Version, Command: opt.Command})
+func (r *Result) apply(ctx context.Context, p *plan.Plan, opt Options) error {
+	for len(p.Actions) > 0 {
+		_, err := await(context.WithoutCancel(ctx), func() (*plan.Done, error) {
+			return apply.Run(ctx, p, apply.Options{InPlace: true, LeaveTails: true, Kafsck: opt.Version, Command: opt.Command})
 		})
 		failed, isFailed := errors.AsType[*apply.Failed](err)
 		if !isFailed || failed.Log == "" {
 			return err
 		}
-		protectsRecords := slices.ContainsFunc(plan.Actions, func(a repair.Action) bool {
+		protectsRecords := slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
 			return a.Partition == failed.Partition && slices.ContainsFunc(a.Findings, deletesAtStart)
 		})
-		if protectsRecords || plan.Select(nil, []string{failed.Log}) != nil {
+		if protectsRecords || p.Select(nil, []string{failed.Log}) != nil {
 			return err
 		}
-		r.fail(filepath.Join(plan.Paths[0], failed.Partition), fmt.Errorf("not repaired: %w", err))
+		r.fail(filepath.Join(p.Paths[0], failed.Partition), fmt.Errorf("not repaired: %w", err))
 	}
 	return nil
 }
 
 var errLeftToOperator = errors.New("log-start-offset-checkpoint is damaged, and deleted records could reappear. Run kafsck repair on the node's log directories, and decide")
 
-func (r *Result) addRepaired(plan *repair.Plan) {
-	for a := range plan.Carried() {
+func (r *Result) addRepaired(p *plan.Plan) {
+	for a := range p.Carried() {
 		for _, e := range a.Edits {
-			r.Repaired = lists.AppendNew(r.Repaired, plan.Roots[a.Root].On(e.File))
+			r.Repaired = lists.AppendNew(r.Repaired, p.Roots[a.Root].On(e.File))
 		}
-		r.Returning = append(r.Returning, lists.Filter(a.Effects, func(e repair.Effect) bool { return e.Kind == repair.RecordsReturn })...)
+		r.Returning = append(r.Returning, lists.Filter(a.Effects, func(e plan.Effect) bool { return e.Kind == plan.RecordsReturn })...)
 	}
 }
 
@@ -167,7 +169,7 @@ func concernsLostLogStarts(f *finding.Finding, c *logdir.Case) bool {
 
 // planRepair shows the planner only the findings that are to be repaired. Otherwise it would make the repair of a checkpoint
 // part of a change to the log, as when it cuts a torn batch.
-func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []outcome[string, *repair.Plan], err error) {
+func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []outcome[string, *plan.Plan], err error) {
 	opt := incident.Options{Files: true, Quick: true, QuickSkipsCompacted: true, QuickIgnoresOpenTransactions: true, Stopped: true, NowMs: time.Now().UnixMilli()}
 	inc := incident.Open(c, opt)
 	ofNode := []finding.Finding{} // with nil, the planner would look for them again
@@ -181,7 +183,7 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		wanted[string(f.Code)] = true
 	}
 	var unsafe []string // log directories in which a repair could allow a start that deletes remote segments
-	plan, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, SomeFindings: true, Seen: func(p *incident.Partition) {
+	whole, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, SomeFindings: true, Seen: func(p *model.Partition) {
 		p.Findings = neededIn(ctx, p)
 		p.Crashes = nil
 		for _, f := range p.Findings {
@@ -189,33 +191,33 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		}
 		if err := checkRemoteEpochs(p); err != nil {
 			dir := p.ReadableLive()[0].Log.Partition
-			plans = append(plans, outcome[string, *repair.Plan]{item: dir.HostPath, err: err})
+			plans = append(plans, outcome[string, *plan.Plan]{item: dir.HostPath, err: err})
 			unsafe = lists.AppendNew(unsafe, dirsNeededToServe(dir, c)...)
 		}
 	}})
 	if err != nil {
 		return nil, err
 	}
-	needChoice := dirsLosingLogStart(plan, c) // no other repair would let the broker use them
+	needChoice := dirsLosingLogStart(whole, c) // no other repair would let the broker use them
 	for _, path := range needChoice {
-		plans = append(plans, outcome[string, *repair.Plan]{item: path, err: errLeftToOperator})
+		plans = append(plans, outcome[string, *plan.Plan]{item: path, err: errLeftToOperator})
 	}
 	var skip []string
-	for _, a := range plan.Actions {
+	for _, a := range whole.Actions {
 		isWanted := slices.ContainsFunc(a.Findings, func(code string) bool { return wanted[code] })
-		host, _ := archive.RealPath(plan.Roots[a.Root].Path) // after an error the repair fails too
+		host, _ := archive.RealPath(whole.Roots[a.Root].Path) // after an error the repair fails too
 		needsOperator := a.Confirm || a.ChangesLogs() || slices.Contains(needChoice, host)
 		enablesUnsafeStart := slices.Contains(unsafe, host) && !slices.ContainsFunc(a.Findings, deletesAtStart)
 		if !isWanted || needsOperator || enablesUnsafeStart {
 			skip = append(skip, a.ID)
 		}
 	}
-	if err := plan.Select(nil, skip); err != nil {
+	if err := whole.Select(nil, skip); err != nil {
 		return nil, err
 	}
-	for _, roots := range independentRoots(plan) {
-		part, err := planFor(plan, roots)
-		plans = append(plans, outcome[string, *repair.Plan]{plan.Roots[roots[0]].Path, part, err})
+	for _, roots := range independentRoots(whole) {
+		part, err := planFor(whole, roots)
+		plans = append(plans, outcome[string, *plan.Plan]{whole.Roots[roots[0]].Path, part, err})
 	}
 	return plans, nil
 }
@@ -230,7 +232,7 @@ func isFatal(f finding.Finding) bool {
 }
 
 // neededIn returns the findings of a partition that the start needs to have repaired.
-func neededIn(ctx context.Context, p *incident.Partition) []finding.Finding {
+func neededIn(ctx context.Context, p *model.Partition) []finding.Finding {
 	live := p.ReadableLive()
 	if len(live) != 1 {
 		return nil
@@ -266,7 +268,7 @@ func isIndex(file string) bool {
 	return slices.Contains([]string{".index", ".timeindex", ".txnindex"}, filepath.Ext(file))
 }
 
-func hasDamagedBatches(p *incident.Partition) bool {
+func hasDamagedBatches(p *model.Partition) bool {
 	return slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
 		return f.Severity > finding.Note && (check.Has(f.Code, check.LogEdit) || check.Has(f.Code, check.Tail))
 	})
@@ -274,18 +276,18 @@ func hasDamagedBatches(p *incident.Partition) bool {
 
 // mayUploadIndexes reports whether a log is tiered, and its indexes can be rebuilt. Kafka uploads a damaged index unchecked
 // and deletes the local segment. RemoteIndexCache then refuses that index, so no consumer gets past the segment.
-func mayUploadIndexes(p *incident.Partition, c *incident.Copy) bool {
+func mayUploadIndexes(p *model.Partition, c *model.Copy) bool {
 	return p.ExtentOf(c).Remote.IsPossible() && !hasDamagedBatches(p)
 }
 
 // dirsLosingLogStart returns the log directories that Kafka refuses, and in which a new log-start-offset-checkpoint may
 // undo a deletion of records.
-func dirsLosingLogStart(plan *repair.Plan, c *logdir.Case) (paths []string) {
-	for _, a := range plan.Actions {
-		if a.Kind != repair.RewriteOffsets || len(a.Effects) == 0 {
+func dirsLosingLogStart(p *plan.Plan, c *logdir.Case) (paths []string) {
+	for _, a := range p.Actions {
+		if a.Kind != plan.RewriteOffsets || len(a.Effects) == 0 {
 			continue
 		}
-		host, _ := archive.RealPath(plan.Roots[a.Root].Path) // after an error the repair fails too
+		host, _ := archive.RealPath(p.Roots[a.Root].Path) // after an error the repair fails too
 		if slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool { return d.HostPath == host && takesDirOffline(d.LogStarts) }) {
 			paths = lists.AppendNew(paths, host)
 		}

@@ -8,11 +8,11 @@ import (
 
 	"kafsck/cli/repairrun"
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // independentRoots groups the roots that a plan changes, so that no action depends on another group.
-func independentRoots(plan *repair.Plan) (groups [][]int) {
+func independentRoots(plan *plan.Plan) (groups [][]int) {
 	rootOf := map[string]int{}
 	for _, a := range plan.Actions {
 		rootOf[a.ID] = a.Root
@@ -40,16 +40,16 @@ func independentRoots(plan *repair.Plan) (groups [][]int) {
 }
 
 // planFor returns the part of a plan for one of those groups, which names no other root. It uses up that part of whole.
-func planFor(whole *repair.Plan, roots []int) (*repair.Plan, error) {
+func planFor(whole *plan.Plan, roots []int) (*plan.Plan, error) {
 	part := *whole
 	part.ID = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, whole.ID, roots)))
 	part.Roots = nil
 	for _, root := range roots {
 		part.Roots = append(part.Roots, whole.Roots[root])
 	}
-	part.Inputs = ofRoots(whole.Inputs, roots, func(in *repair.PlanInput) *int { return &in.Root })
-	part.Closed = ofRoots(whole.Closed, roots, func(c *repair.ClosedSegments) *int { return &c.Root })
-	part.Actions = ofRoots(whole.Actions, roots, func(a *repair.Action) *int { return &a.Root })
+	part.Inputs = ofRoots(whole.Inputs, roots, func(in *plan.PlanInput) *int { return &in.Root })
+	part.Closed = ofRoots(whole.Closed, roots, func(c *plan.ClosedSegments) *int { return &c.Root })
+	part.Actions = ofRoots(whole.Actions, roots, func(a *plan.Action) *int { return &a.Root })
 	for _, a := range part.Actions {
 		for _, e := range a.Edits {
 			for piece := range lists.Pointers(e.Pieces) {
@@ -57,13 +57,13 @@ func planFor(whole *repair.Plan, roots []int) (*repair.Plan, error) {
 			}
 		}
 	}
-	part.Left = ofRoots(whole.Left, roots, func(l *repair.Left) *int {
+	part.Left = ofRoots(whole.Left, roots, func(l *plan.Left) *int {
 		l.Root = new(*cmp.Or(l.Root, &roots[0]))
 		return l.Root
 	})
 	// What the start does to the other logs is compared with a start without the repair, and need not be harmless.
-	part.Promises = slices.DeleteFunc(ofRoots(whole.Promises, roots, func(p *repair.Promise) *int { return &p.Root }), func(p repair.Promise) bool {
-		return !slices.ContainsFunc(part.Actions, func(a repair.Action) bool { return a.Root == p.Root && a.Dir == p.Dir })
+	part.Promises = slices.DeleteFunc(ofRoots(whole.Promises, roots, func(p *plan.Promise) *int { return &p.Root }), func(p plan.Promise) bool {
+		return !slices.ContainsFunc(part.Actions, func(a plan.Action) bool { return a.Root == p.Root && a.Dir == p.Dir })
 	})
 	return &part, repairrun.DropInvalidActions(&part)
 }

@@ -6,7 +6,7 @@ import (
 	"kafsck/check"
 	"kafsck/epoch"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
@@ -20,7 +20,7 @@ var errUnknownRemotePart = errors.New("log-start-offset-checkpoint is damaged, a
 // checkRemoteEpochs returns an error if a tiered log may lack the epochs of its remote part, and no repair supplies them.
 // Kafka deletes the remote segments whose epochs precede the first entry of the leader's file. p.Findings must be those
 // of neededIn.
-func checkRemoteEpochs(p *incident.Partition) error {
+func checkRemoteEpochs(p *model.Partition) error {
 	live := p.ReadableLive()
 	if len(live) != 1 {
 		return nil

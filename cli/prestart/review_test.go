@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/metalog"
 	"kafsck/internal/files/bundle"
@@ -260,7 +261,7 @@ func TestAGradeOutlivesTheMetadata(t *testing.T) {
 func TestShrinkingChangesNoLoss(t *testing.T) {
 	lossesIn := func(top string) (list []string) {
 		for p := range incident.Open(open(t, top), incident.Options{Compare: true}).Partitions(t.Context()) {
-			for _, l := range lists.Filter(p.Losses, func(l incident.Loss) bool { return l.From != nil && l.To != nil }) {
+			for _, l := range lists.Filter(p.Losses, func(l model.Loss) bool { return l.From != nil && l.To != nil }) {
 				list = append(list, fmt.Sprintln(p.Name, *l.From, *l.To, l.Basis, l.Committed))
 			}
 		}

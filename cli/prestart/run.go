@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Options are the flags of kafsck prestart.
@@ -53,7 +53,7 @@ type Result struct {
 	// Repaired are the files that a repair has changed.
 	Repaired []string
 	// Returning are the records that those repairs make readable, although they may have been deleted.
-	Returning []repair.Effect
+	Returning []plan.Effect
 	Errors    []logdir.PathError
 }
 

@@ -9,12 +9,12 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // change is an action of a plan, on a node. That is nil if no file gives its id.
 type change struct {
-	*repair.Action
+	*plan.Action
 	node *int32
 	// isChoice is set if only a person may allow it.
 	isChoice bool
@@ -26,10 +26,10 @@ type change struct {
 // plan that an earlier run has made.
 type changes []change
 
-func changesOf(p *repair.Plan, selects func(*repair.Action) bool) (list changes) {
+func changesOf(p *plan.Plan, selects func(*plan.Action) bool) (list changes) {
 	for i := range p.Actions {
 		if a := &p.Actions[i]; selects(a) {
-			list = append(list, change{a, p.Roots[a.Root].Broker, a.Confirm || p.Inseparable() != nil, words.When(a.Kind == repair.Truncate, p.Saved)})
+			list = append(list, change{a, p.Roots[a.Root].Broker, a.Confirm || p.Inseparable() != nil, words.When(a.Kind == plan.Truncate, p.Saved)})
 		}
 	}
 	return list
@@ -64,8 +64,8 @@ func (l changes) ids() (ids []string) {
 	return ids
 }
 
-func (l changes) byKind() *lists.Groups[repair.Kind, change] {
-	kinds := new(lists.Groups[repair.Kind, change])
+func (l changes) byKind() *lists.Groups[plan.Kind, change] {
+	kinds := new(lists.Groups[plan.Kind, change])
 	for _, c := range l {
 		kinds.Add(c.Kind, c)
 	}
@@ -89,7 +89,7 @@ func (l changes) lines() []string {
 	return lines
 }
 
-var effectLabels = map[repair.EffectKind]string{repair.RecordsReturn: "Deleted records may return in", repair.KeysReturn: "Deleted keys may return in"}
+var effectLabels = map[plan.EffectKind]string{plan.RecordsReturn: "Deleted records may return in", plan.KeysReturn: "Deleted keys may return in"}
 
 // costs names the first offsets that are dropped, the first logs to which deleted data return, and the first transactions whose outcome changes.
 func (l changes) costs() (lines []string) {

@@ -14,7 +14,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 const postmortemFile = "postmortem.html"
@@ -92,7 +92,7 @@ func (r *recovery) end(err error) error {
 		return nil
 	}
 	r.lines().Errors(failures)
-	r.lines().Summary(&report.Scope{Errors: len(failures)}, h.bits, false)
+	r.lines().Summary(&page.Scope{Errors: len(failures)}, h.bits, false)
 	return r.lines().Err()
 }
 

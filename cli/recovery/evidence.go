@@ -11,6 +11,7 @@ import (
 	"kafsck/cli/repairrun"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
@@ -98,10 +99,10 @@ func (s *survey) needsVoter(id int32, dead []string) bool {
 	return slices.Contains(s.voters, id) && 2*len(alive) <= len(s.voters)
 }
 
-func healthOf(cl *incident.Cluster) *restorecall.Cluster {
+func healthOf(cl *model.Cluster) *restorecall.Cluster {
 	h := &restorecall.Cluster{ID: cl.ID}
 	for id := range cl.State.Brokers {
-		if incident.IsRunning(cl, id) {
+		if model.IsRunning(cl, id) {
 			h.Up = append(h.Up, id)
 		}
 	}

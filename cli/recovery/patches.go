@@ -15,20 +15,20 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
 )
 
 // writePatches asks for the repair before it writes the patches, because they hold what was confirmed.
 func (r *recovery) writePatches(ctx context.Context, t *task.WritePatches, group steps.List) error {
-	plan, err := repairrun.ReadPlan(t.Plan)
+	p, err := repairrun.ReadPlan(t.Plan)
 	if err != nil {
 		return err
 	}
-	if err := plan.Confirm(t.Confirm...); err != nil {
+	if err := p.Confirm(t.Confirm...); err != nil {
 		return err
 	}
-	list := changesOf(plan, func(a *repair.Action) bool { return a.Carried() || slices.Contains(t.Optional, a.ID) })
+	list := changesOf(p, func(a *plan.Action) bool { return a.Carried() || slices.Contains(t.Optional, a.ID) })
 	r.showChanges(list)
 	if r.app.CanAsk() {
 		for _, kind := range list.byKind().All {
@@ -36,13 +36,13 @@ func (r *recovery) writePatches(ctx context.Context, t *task.WritePatches, group
 			if len(optional) == 0 || !r.ask(ctx, optional.question()) {
 				continue
 			}
-			if err := plan.Confirm(optional.ids()...); err != nil {
+			if err := p.Confirm(optional.ids()...); err != nil {
 				return err
 			}
 		}
 	}
-	carried := changesOf(plan, (*repair.Action).Carried)
-	if err := r.confirmRepair(ctx, plan.ID, carried, list.isHarmless(), group); err != nil {
+	carried := changesOf(p, (*plan.Action).Carried)
+	if err := r.confirmRepair(ctx, p.ID, carried, list.isHarmless(), group); err != nil {
 		return err
 	}
 	args := []string{"repair", "apply", "--quiet", "--patches", t.Dir, input.NotFlag(t.Plan)}
@@ -88,7 +88,7 @@ func (r *recovery) confirmRepair(ctx context.Context, planID string, list change
 // patch is a file with the plan for one node.
 type patch struct {
 	path string
-	plan *repair.Plan
+	plan *plan.Plan
 }
 
 func readPatches(files []string) (list []patch, err error) {
@@ -198,7 +198,7 @@ func (r *recovery) confirmRemaining(ctx context.Context, nodes []*node, planID s
 	for _, v := range visits {
 		if !v.reply.Applied {
 			remaining = append(remaining, v.node)
-			list = append(list, changesOf(patches[*v.ID].plan, (*repair.Action).Carried)...)
+			list = append(list, changesOf(patches[*v.ID].plan, (*plan.Action).Carried)...)
 		}
 	}
 	if len(remaining) == 0 {

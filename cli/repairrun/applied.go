@@ -7,19 +7,19 @@ import (
 
 	"kafsck/internal/answer/runbook"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
 )
 
 // IsOfOtherCluster reports whether a plan names a cluster that no broker among the inputs belongs to.
-func IsOfOtherCluster(p *repair.Plan, c *logdir.Case) bool {
-	named := slices.IndexFunc(p.Roots, func(r repair.Root) bool { return r.ClusterID != "" && !r.Earlier })
+func IsOfOtherCluster(p *plan.Plan, c *logdir.Case) bool {
+	named := slices.IndexFunc(p.Roots, func(r plan.Root) bool { return r.ClusterID != "" && !r.Earlier })
 	return named >= 0 && !slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.ClusterID == "" || b.ClusterID == p.Roots[named].ClusterID })
 }
 
 // IsUnapplied reports whether the inputs are from before a plan was applied: its brokers have written no file since it
 // was made, and the files that it changes have their old sizes.
-func IsUnapplied(p *repair.Plan, c *logdir.Case) bool {
+func IsUnapplied(p *plan.Plan, c *logdir.Case) bool {
 	changed := map[int32]map[string]int64{} // the sizes of each broker's files
 	for i := range p.Actions {
 		if id := p.Roots[p.Actions[i].Root].Broker; id != nil {
@@ -46,7 +46,7 @@ func IsUnapplied(p *repair.Plan, c *logdir.Case) bool {
 			}
 		}
 	}
-	return len(changed) > 0 && !slices.ContainsFunc(p.Inputs, func(in repair.PlanInput) bool {
+	return len(changed) > 0 && !slices.ContainsFunc(p.Inputs, func(in plan.PlanInput) bool {
 		id := p.Roots[in.Root].Broker
 		if id == nil || p.Roots[in.Root].Earlier {
 			return false

@@ -10,9 +10,9 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/apply"
-	"kafsck/report"
+	"kafsck/repair/epochfile"
+	"kafsck/report/page"
 )
 
 // EpochTargets selects the partition directories below PATH, and maps them to names below the
@@ -57,7 +57,7 @@ func (t *EpochTargets) Selected(c *logdir.Case, in *input.Options) input.Pattern
 }
 
 // Writable splits files into those that can be written and those that cannot, because their names are not UTF-8.
-func (t *EpochTargets) Writable(files []report.RepairedFile) (kept []report.RepairedFile, unwritable []logdir.PathError) {
+func (t *EpochTargets) Writable(files []page.RepairedFile) (kept []page.RepairedFile, unwritable []logdir.PathError) {
 	for _, f := range files {
 		name, _ := t.below(f.Plan.Inputs[0].Partition)
 		if fs.ValidPath(name) {
@@ -70,7 +70,7 @@ func (t *EpochTargets) Writable(files []report.RepairedFile) (kept []report.Repa
 }
 
 // Write writes the leader-epoch-checkpoint files below out, and records the name of each in files.
-func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, files []report.RepairedFile) error {
+func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, files []page.RepairedFile) error {
 	var list []apply.File
 	for i := range files {
 		p := files[i].Plan
@@ -104,7 +104,7 @@ func ParentDirs(c *logdir.Case) []string {
 
 // RunningBrokerNotes returns a note for each other log directory that the plan reads while a
 // running broker may still write to it.
-func RunningBrokerNotes(p *repair.EpochPlan) []string {
+func RunningBrokerNotes(p *epochfile.EpochPlan) []string {
 	var out []string
 	own := p.Inputs[0].Partition.LogDir
 	for _, in := range p.Inputs {

@@ -6,19 +6,19 @@ import (
 	"strings"
 
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // NeedsLogDir reports whether a plan for partitions alone may be better with their log directory. With
 // epochsFirst, the faults that it leaves inside a repaired partition do not count.
-func NeedsLogDir(plan *repair.Plan, epochsFirst bool) bool {
-	isOutside := func(l repair.Left) bool { return l.Root == nil || !strings.HasPrefix(l.File, l.Partition) }
-	leavesFaults := plan.Findings() > 0 && (!epochsFirst || slices.ContainsFunc(plan.Left, isOutside))
-	return leavesFaults || slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+func NeedsLogDir(p *plan.Plan, epochsFirst bool) bool {
+	isOutside := func(l plan.Left) bool { return l.Root == nil || !strings.HasPrefix(l.File, l.Partition) }
+	leavesFaults := p.Findings() > 0 && (!epochsFirst || slices.ContainsFunc(p.Left, isOutside))
+	return leavesFaults || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.ChangesLogs() })
 }
 
 // ChangesManyLogs reports whether a plan changes the segments of too many partitions to show each action unasked.
-func ChangesManyLogs(plan *repair.Plan) bool {
+func ChangesManyLogs(plan *plan.Plan) bool {
 	const few = 3
 	changed := map[string]bool{}
 	for i := range plan.Actions {
@@ -32,16 +32,16 @@ func ChangesManyLogs(plan *repair.Plan) bool {
 // Offer returns the actions that the operator may allow, and marks the others as unconfirmed. Unless segments may be
 // changed, those are all actions on a partition that needs such a change, because they are planned for its result.
 // A new leader-epoch-checkpoint has an action of its own only if it is right either way.
-func Offer(plan *repair.Plan, mayChange func(partition string) bool) (offered []*repair.Action) {
+func Offer(p *plan.Plan, mayChange func(partition string) bool) (offered []*plan.Action) {
 	withheld := map[string]bool{}
-	for _, a := range plan.Actions {
+	for _, a := range p.Actions {
 		if !mayChange(a.Partition) && a.ChangesLogs() {
 			withheld[a.Dir] = true
 		}
 	}
-	for i := range plan.Actions {
-		a := &plan.Actions[i]
-		if withheld[a.Dir] && a.Kind != repair.RewriteEpochs {
+	for i := range p.Actions {
+		a := &p.Actions[i]
+		if withheld[a.Dir] && a.Kind != plan.RewriteEpochs {
 			a.Confirm = true
 			a.Confirmed = false
 		} else {
@@ -53,9 +53,9 @@ func Offer(plan *repair.Plan, mayChange func(partition string) bool) (offered []
 
 // Interview asks once for the actions that need no confirmation, and then for each kind of the others, which it
 // confirms. It reports whether any action is to be applied.
-func Interview(offered []*repair.Action, ask func(question string) bool) bool {
+func Interview(offered []*plan.Action, ask func(question string) bool) bool {
 	var ready, kinds []string
-	unconfirmed := map[string][]*repair.Action{}
+	unconfirmed := map[string][]*plan.Action{}
 	for _, a := range offered {
 		if a.Carried() {
 			ready = append(ready, a.ID)
@@ -76,12 +76,12 @@ func Interview(offered []*repair.Action, ask func(question string) bool) bool {
 			a.Confirmed = confirmed
 		}
 	}
-	return slices.ContainsFunc(offered, (*repair.Action).Carried)
+	return slices.ContainsFunc(offered, (*plan.Action).Carried)
 }
 
-func confirmation(actions []*repair.Action) string {
+func confirmation(actions []*plan.Action) string {
 	var ids []string
-	risk := words.If(actions[0].Kind == repair.Refetch, "leaves this broker without that log until it has fetched it again", "rests on a choice")
+	risk := words.If(actions[0].Kind == plan.Refetch, "leaves this broker without that log until it has fetched it again", "rests on a choice")
 	for _, a := range actions {
 		ids = append(ids, a.ID)
 		if len(a.Loses) > 0 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"kafsck/cli/repairrun"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestOnlyItsOwnAnswerDropsRecords(t *testing.T) {
@@ -19,9 +19,9 @@ func TestOnlyItsOwnAnswerDropsRecords(t *testing.T) {
 		{true, []bool{true, true}, []string{"a1", "a2"}},
 		{false, []bool{true}, []string{"a1"}},
 	} {
-		plan := &repair.Plan{Actions: []repair.Action{
-			{ID: "a1", Kind: repair.RewriteEpochs, Dir: "t-0"},
-			{ID: "a2", Kind: repair.Quarantine, Dir: "t-1", Confirm: true, Loses: []repair.PlanLoss{{From: 1, To: 2}}},
+		plan := &plan.Plan{Actions: []plan.Action{
+			{ID: "a1", Kind: plan.RewriteEpochs, Dir: "t-0"},
+			{ID: "a2", Kind: plan.Quarantine, Dir: "t-1", Confirm: true, Loses: []plan.PlanLoss{{From: 1, To: 2}}},
 		}}
 		asked := 0
 		agreed := repairrun.Interview(repairrun.Offer(plan, func(string) bool { return c.mayChangeLogs }), func(string) bool {

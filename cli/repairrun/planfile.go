@@ -10,8 +10,8 @@ import (
 	"kafsck/cli/console"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/outfile"
-	"kafsck/repair"
 	"kafsck/repair/apply"
+	"kafsck/repair/plan"
 )
 
 // PlanFile is the file that a plan is saved to. A nil PlanFile discards the plan.
@@ -31,7 +31,7 @@ func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
 }
 
 // Write adds the plan's cost, and writes it.
-func (f *PlanFile) Write(plan *repair.Plan) error {
+func (f *PlanFile) Write(plan *plan.Plan) error {
 	if plan.Cost == nil {
 		plan.Cost = apply.Estimate(plan)
 	}
@@ -51,7 +51,7 @@ func (f *PlanFile) Close() {
 }
 
 // ReadPlan loads a saved plan.
-func ReadPlan(name string) (*repair.Plan, error) {
+func ReadPlan(name string) (*plan.Plan, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func ReadPlan(name string) (*repair.Plan, error) {
 
 // CheckFits shortens a plan's list of inputs, and fails if repair apply would refuse the plan. It is for plans from which
 // no action can be dropped.
-func CheckFits(plan *repair.Plan) error {
+func CheckFits(plan *plan.Plan) error {
 	plan.FoldClosedSegments()
 	if _, err := apply.Fits(plan); err != nil {
 		return unfit(err)
@@ -86,29 +86,29 @@ func unfit(err error) error {
 
 // DropInvalidActions shortens a plan's list of inputs, and moves the actions that repair apply would refuse to its
 // unrepaired findings.
-func DropInvalidActions(plan *repair.Plan) error {
-	plan.FoldClosedSegments()
-	if !slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Confirm }) {
+func DropInvalidActions(p *plan.Plan) error {
+	p.FoldClosedSegments()
+	if !slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Confirm }) {
 		// There is only one way to apply the plan, and an estimate has checked it.
-		if plan.Cost = apply.Estimate(plan); plan.Cost != nil {
+		if p.Cost = apply.Estimate(p); p.Cost != nil {
 			return nil
 		}
 	}
 	for {
-		id, err := apply.Fits(plan)
+		id, err := apply.Fits(p)
 		if err == nil {
 			return nil
 		}
-		i := slices.IndexFunc(plan.Actions, func(a repair.Action) bool { return a.ID == id })
+		i := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.ID == id })
 		if i < 0 {
 			return unfit(err)
 		}
-		a := plan.Actions[i]
+		a := p.Actions[i]
 		for _, code := range a.Findings {
-			plan.Left = append(plan.Left, repair.Left{Code: code, Partition: a.Partition, Root: &a.Root, Why: fmt.Sprintf("kafsck planned an action that it cannot apply, which is a bug (%v)", err),
+			p.Left = append(p.Left, plan.Left{Code: code, Partition: a.Partition, Root: &a.Root, Why: fmt.Sprintf("kafsck planned an action that it cannot apply, which is a bug (%v)", err),
 				Next: "Please report this bug, with the output of kafsck check --json for this directory."})
 		}
-		if err := plan.Select(nil, []string{id}); err != nil {
+		if err := p.Select(nil, []string{id}); err != nil {
 			return err
 		}
 	}

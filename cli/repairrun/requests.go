@@ -11,7 +11,8 @@ import (
 	"kafsck/internal/base/lazy"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/internal/formats/wire"
-	"kafsck/repair"
+	"kafsck/repair/adopt"
+	"kafsck/repair/plan"
 )
 
 // defaultListener is the controller listener of Kafka's sample configurations.
@@ -24,9 +25,9 @@ var (
 )
 
 // ParseAdoptions parses the values of --adopt, each TOPIC or TOPIC@ID.
-func ParseAdoptions(values []string) (list []repair.AdoptRequest, err error) {
+func ParseAdoptions(values []string) (list []adopt.Request, err error) {
 	for _, value := range values {
-		var r repair.AdoptRequest
+		var r adopt.Request
 		var hasID bool
 		r.Topic, r.ID, hasID = strings.Cut(strings.TrimSpace(value), "@")
 		id, idErr := wire.ParseUUID(r.ID)
@@ -36,7 +37,7 @@ func ParseAdoptions(values []string) (list []repair.AdoptRequest, err error) {
 		case clusterstate.InternalTopicSettings(r.Topic) != nil:
 			return nil, exit.Usagef("--adopt %s: Kafka's own topics refer to the producer ids and leader epochs of the old metadata, so they cannot be adopted alone", r.Topic).
 				Hint("kafsck repair plan --rebuild-metadata --controller ID PATH...")
-		case slices.ContainsFunc(list, func(other repair.AdoptRequest) bool { return other.Topic == r.Topic }):
+		case slices.ContainsFunc(list, func(other adopt.Request) bool { return other.Topic == r.Topic }):
 			return nil, exit.Usagef("--adopt names topic %s twice", r.Topic)
 		case hasID:
 			r.ID = id.String()
@@ -48,26 +49,26 @@ func ParseAdoptions(values []string) (list []repair.AdoptRequest, err error) {
 
 // ParseControllers parses the values of --controller: ID for a static quorum, and ID@[LISTENER://]HOST:PORT for a
 // dynamic one.
-func ParseControllers(values []string) ([]repair.Controller, error) {
+func ParseControllers(values []string) ([]plan.Controller, error) {
 	return parseControllers(values, defaultListener)
 }
 
 // ParseVoters is ParseControllers for a quorum that exists, and whose listener keeps its name unless another is given.
-func ParseVoters(values []string) ([]repair.Controller, error) { return parseControllers(values, "") }
+func ParseVoters(values []string) ([]plan.Controller, error) { return parseControllers(values, "") }
 
-func parseControllers(values []string, listener string) (list []repair.Controller, err error) {
+func parseControllers(values []string, listener string) (list []plan.Controller, err error) {
 	for _, value := range values {
 		c, ok := parseController(strings.TrimSpace(value))
 		switch {
 		case !ok:
 			return nil, exit.Usagef("--controller %q: want the node.id of a controller, such as 1, or ID@HOST:PORT for a dynamic quorum", value)
-		case slices.ContainsFunc(list, func(other repair.Controller) bool { return other.ID == c.ID }):
+		case slices.ContainsFunc(list, func(other plan.Controller) bool { return other.ID == c.ID }):
 			return nil, exit.Usagef("--controller names node %d twice", c.ID)
 		case len(list) > 0 && (list[0].Host == "") != (c.Host == ""):
 			return nil, exit.Usagef("--controller %s: give either all controllers an address, for a dynamic quorum, or none", value)
 		case serverprops.IsWildcard(c.Host):
 			return nil, exit.Usagef("--controller %s: give the host at which the other nodes reach this controller", value)
-		case c.Host != "" && slices.ContainsFunc(list, func(other repair.Controller) bool {
+		case c.Host != "" && slices.ContainsFunc(list, func(other plan.Controller) bool {
 			return strings.EqualFold(other.Host, c.Host) && other.Port == c.Port
 		}):
 			return nil, exit.Usagef("--controller %s: another controller has that address", value)
@@ -80,7 +81,7 @@ func parseControllers(values []string, listener string) (list []repair.Controlle
 	return list, nil
 }
 
-func parseController(value string) (c repair.Controller, ok bool) {
+func parseController(value string) (c plan.Controller, ok bool) {
 	number, address, dynamic := strings.Cut(value, "@")
 	id, err := strconv.ParseInt(number, 10, 32)
 	if c.ID = int32(id); err != nil || id < 0 || !dynamic {

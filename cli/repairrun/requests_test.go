@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"kafsck/cli/repairrun"
-	"kafsck/repair"
+	"kafsck/repair/adopt"
+	"kafsck/repair/plan"
 )
 
 func TestParseControllers(t *testing.T) {
 	got, err := repairrun.ParseControllers([]string{"1@a.example:9093", " 2@ctl://[::1]:19093"})
-	want := []repair.Controller{{ID: 1, Listener: "CONTROLLER", Host: "a.example", Port: 9093}, {ID: 2, Listener: "CTL", Host: "::1", Port: 19093}}
+	want := []plan.Controller{{ID: 1, Listener: "CONTROLLER", Host: "a.example", Port: 9093}, {ID: 2, Listener: "CTL", Host: "::1", Port: 19093}}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}
@@ -23,7 +24,7 @@ func TestParseControllers(t *testing.T) {
 
 func TestParseAdoptions(t *testing.T) {
 	got, err := repairrun.ParseAdoptions([]string{"a.b-c", "orders@IxnW5mLlRHCrpXUhqbGcRg=="})
-	if want := []repair.AdoptRequest{{Topic: "a.b-c"}, {Topic: "orders", ID: "IxnW5mLlRHCrpXUhqbGcRg"}}; err != nil || !slices.Equal(got, want) {
+	if want := []adopt.Request{{Topic: "a.b-c"}, {Topic: "orders", ID: "IxnW5mLlRHCrpXUhqbGcRg"}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}
 	for _, values := range [][]string{{""}, {"orders@"}, {"orders@x"}, {"orders", "orders"}, {"__consumer_offsets"}} {

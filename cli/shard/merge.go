@@ -9,12 +9,14 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/logs/unnamed"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Merged is a run restored from its shards.
@@ -28,7 +30,7 @@ type Merged struct {
 	trials    []*trial
 	streams   []*stream
 	typed     map[string]string
-	known     *incident.KnownList
+	known     *knownfile.List
 	lateNotes []logdir.Note
 	lateErrs  []pathError
 }
@@ -83,7 +85,7 @@ func (m *Merged) restoreFacts() {
 	p.Progress = runbook.Progress{Running: m.Running, Dead: m.Dead, NoOutage: m.NoOutage}
 	p.Unfinished = m.Unfinished
 	p.LostFound.Find = func(map[string][]string, bool) []unnamed.Folder { return unread }
-	p.TryPlan = func(partitions []string) *repair.Plan { return joinTrials(m.trials, partitions) }
+	p.TryPlan = func(partitions []string) *plan.Plan { return joinTrials(m.trials, partitions) }
 	verdict.SetLastStart(&m.Scope.Metadata.OneDisk, m.LastStart)
 }
 
@@ -144,7 +146,7 @@ func (m *Merged) end(last *epilogue) {
 }
 
 // AddKnown adds files of --known to those that the shards had.
-func (m *Merged) AddKnown(list *incident.KnownList) {
+func (m *Merged) AddKnown(list *knownfile.List) {
 	foreign := m.Incident.ForeignKnown(list)
 	m.known, m.Incident.Errors = list, append(m.Incident.Errors, foreign...)
 	m.Scope.Errors += len(foreign)
@@ -152,8 +154,8 @@ func (m *Merged) AddKnown(list *incident.KnownList) {
 }
 
 // Partitions yields the partitions in the order of an unsplit run. It can be used once.
-func (m *Merged) Partitions(ctx context.Context) iter.Seq[*incident.Partition] {
-	return func(yield func(*incident.Partition) bool) {
+func (m *Merged) Partitions(ctx context.Context) iter.Seq[*model.Partition] {
+	return func(yield func(*model.Partition) bool) {
 		for len(m.streams) > 0 && ctx.Err() == nil {
 			s := m.streams[0]
 			m.streams = m.streams[1:]

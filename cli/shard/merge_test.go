@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // The tests in package cli compare merges with unsplit runs on recordings.
@@ -19,7 +19,7 @@ func emptyShard(version string, spec Spec) string {
 	var out bytes.Buffer
 	w := NewWriter(&out, version, spec, Run{Question: Question{Verb: "loss"}}, incident.Open(&logdir.Case{}, incident.Options{}))
 	w.End(nil, nil, runbook.State{Case: new(verdict.Case)})
-	w.JSON.Summary(&report.Scope{}, 0, true)
+	w.JSON.Summary(&page.Scope{}, 0, true)
 	return out.String()
 }
 

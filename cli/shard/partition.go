@@ -7,16 +7,17 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // partition is a judged partition without its files. Shared pointers are stored as indexes.
 type partition struct {
-	Results incident.Partition
+	Results model.Partition
 	Cluster int
 	Copies  []savedCopy
 	Leader  int      // index into Copies; -1 if there is no leader
@@ -25,7 +26,7 @@ type partition struct {
 }
 
 type savedCopy struct {
-	Copy     incident.Copy
+	Copy     model.Copy
 	Err      string
 	Segments []savedSegment
 	// Dir and TypedDir name the folder of the segments, if a suggested command may name it.
@@ -41,7 +42,7 @@ type savedSegment struct {
 	Path, Typed string
 }
 
-func savePartition(p *incident.Partition, clusters []*incident.Cluster, typed func(string) string) *partition {
+func savePartition(p *model.Partition, clusters []*model.Cluster, typed func(string) string) *partition {
 	saved := &partition{Results: *p, Cluster: slices.Index(clusters, p.Cluster), Leader: slices.Index(p.Copies, p.Ruling.LeaderCopy), Errors: saveErrors(p.Errors)}
 	r := &saved.Results
 	r.Facts = verdict.FactsToStore(p)
@@ -87,7 +88,7 @@ func outline(l *replica.Log) *replica.Log {
 		LogStartOffset: l.LogStartOffset, LogStartSource: l.LogStartSource, LogEndOffset: l.LogEndOffset,
 		HighWatermark: l.HighWatermark, RecoveryPoint: l.RecoveryPoint,
 		Lineage: l.Lineage, Checkpoint: l.Checkpoint, Loaded: l.Loaded, Corrected: l.Corrected, HasLegacy: l.HasLegacy,
-		Ascending: l.Ascending, Anomalies: replica.Anomalies{Kept: l.DamagedBytes()},
+		Ascending: l.Ascending, Anomalies: anomaly.List{Kept: l.DamagedBytes()},
 		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, MaxTimestamp: l.MaxTimestamp, Unread: l.Unread,
 	}
 }
@@ -103,10 +104,10 @@ func (s *partition) consistent(clusters int) bool {
 
 // restore rebuilds the partition. For each segment it adds to typed the path as the user would type
 // it.
-func (s *partition) restore(clusters []*incident.Cluster, typed map[string]string) *incident.Partition {
+func (s *partition) restore(clusters []*model.Cluster, typed map[string]string) *model.Partition {
 	p := &s.Results
 	p.Cluster, p.Errors = clusters[s.Cluster], restoreErrors(s.Errors)
-	p.Facts = cmp.Or(p.Facts, &incident.Facts{Missing: true})
+	p.Facts = cmp.Or(p.Facts, &model.Facts{Missing: true})
 	for _, x := range s.Copies {
 		c := &x.Copy
 		p.Copies = append(p.Copies, c)

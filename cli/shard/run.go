@@ -12,20 +12,22 @@ import (
 	"kafsck/cli/metrics"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
-	"kafsck/report"
+	"kafsck/report/page"
 )
 
 // Question holds everything that a verb's output depends on, other than the results.
 type Question struct {
 	Verb     string
 	FailOn   finding.Severity
-	Level    report.Level
+	Level    page.Level
 	Coverage verdict.Coverage
 	// CSV changes only the text, which a shard file does not have.
 	CSV bool `json:"-"`
@@ -40,8 +42,8 @@ type Run struct {
 	TmpDir      string
 	Unpacked    *input.Unpacked
 
-	Paths    report.Paths
-	Scope    report.Scope
+	Paths    page.Paths
+	Scope    page.Scope
 	Status   verdict.Status
 	Findings []finding.Finding
 	Metrics  metrics.Inputs
@@ -50,14 +52,14 @@ type Run struct {
 	Running, Dead []int32
 	NoOutage      bool
 	Unfinished    []runbook.Unfinished
-	LastStart     incident.KeptEnds
+	LastStart     model.KeptEnds
 }
 
 // prologue is the first item of a shard's state.
 type prologue struct {
 	Run       Run
 	Clusters  []cluster
-	HotCopies []incident.HotCopy
+	HotCopies []model.HotCopy
 	Notes     []logdir.Note
 	Errors    []pathError
 }
@@ -75,15 +77,15 @@ type epilogue struct {
 // cluster holds what identifies a cluster's brokers and its Kafka release.
 type cluster struct {
 	ID          string
-	HasMetadata bool                  // the cluster has a KRaft metadata log
-	Source      *incident.StateSource // where the cluster state came from; nil if the state is unknown
+	HasMetadata bool                 // the cluster has a KRaft metadata log
+	Source      *clusterstate.Source // where the cluster state came from; nil if the state is unknown
 	Features    map[string][]kraft.FeatureChange
 	Brokers     []clusterBroker
 	Relabelled  map[int32]int32
 	Release     broker.Version // named by the user, or zero
 	ZooKeeper   *zooKeeper
 	Dead        []int32
-	Quorum      incident.Quorum
+	Quorum      model.Quorum
 }
 
 // zooKeeper holds the parts of Cluster.ZooKeeper that the answer needs.
@@ -93,15 +95,15 @@ type zooKeeper struct {
 }
 
 type clusterBroker struct {
-	Ref    incident.BrokerRef
+	Ref    model.BrokerRef
 	Broker logdir.Broker
 	Dirs   []logdir.LogDir
 }
 
-func saveCluster(cl *incident.Cluster) cluster {
+func saveCluster(cl *model.Cluster) cluster {
 	saved := cluster{ID: cl.ID, Release: cl.NamedRelease, Relabelled: cl.Relabelled, Dead: cl.Dead, Quorum: cl.Quorum}
 	if cl.State != nil {
-		saved.HasMetadata, saved.Source, saved.Features = cl.Metadata != nil, &incident.StateSource{Numbering: cl.Numbering()}, cl.State.Features
+		saved.HasMetadata, saved.Source, saved.Features = cl.Metadata != nil, &clusterstate.Source{Numbering: cl.Numbering()}, cl.State.Features
 	}
 	if zk := cl.ZooKeeper; zk != nil {
 		saved.ZooKeeper = &zooKeeper{cl.StateFromZooKeeper(), zk.KRaftInCharge, zk.Oldest, zk.Newest}
@@ -119,13 +121,13 @@ func saveCluster(cl *incident.Cluster) cluster {
 	return saved
 }
 
-func (c *cluster) restore() *incident.Cluster {
-	cl := &incident.Cluster{ID: c.ID, NamedRelease: c.Release, Relabelled: c.Relabelled, Dead: c.Dead, Quorum: c.Quorum, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
+func (c *cluster) restore() *model.Cluster {
+	cl := &model.Cluster{ID: c.ID, NamedRelease: c.Release, Relabelled: c.Relabelled, Dead: c.Dead, Quorum: c.Quorum, BrokerRefs: map[*logdir.Broker]model.BrokerRef{}}
 	if c.HasMetadata {
 		cl.Metadata = &kraft.Log{Features: c.Features}
 	}
 	if c.HasMetadata || c.Source != nil { // older files have no Source
-		cl.State = &incident.ClusterState{Features: c.Features, Source: *cmp.Or(c.Source, &incident.StateSource{})}
+		cl.State = &clusterstate.State{Features: c.Features, Source: *cmp.Or(c.Source, &clusterstate.Source{})}
 	}
 	if zk := c.ZooKeeper; zk != nil {
 		cl.ZooKeeper = &zkstate.Cluster{KRaftInCharge: zk.KRaftInCharge, Oldest: zk.Oldest, Newest: zk.Newest}

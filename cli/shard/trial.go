@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // trial is what the decision on a start reads of the plan that a shard has tried for its own logs.
@@ -19,7 +19,7 @@ type leftFinding struct {
 	Broker                *int32
 }
 
-func saveTrial(partitions []string, p *repair.Plan) *trial {
+func saveTrial(partitions []string, p *plan.Plan) *trial {
 	if p == nil {
 		return nil
 	}
@@ -39,19 +39,19 @@ func saveTrial(partitions []string, p *repair.Plan) *trial {
 }
 
 // joinTrials returns one plan for the trials of all shards, or nil unless they have covered some partitions.
-func joinTrials(trials []*trial, partitions []string) *repair.Plan {
-	p := new(repair.Plan)
+func joinTrials(trials []*trial, partitions []string) *plan.Plan {
+	p := new(plan.Plan)
 	wasTried := map[string]bool{}
 	for _, t := range trials {
 		for _, name := range t.Tried {
 			wasTried[name] = true
 		}
 		for _, name := range t.Repaired {
-			p.Actions = append(p.Actions, repair.Action{Partition: name})
+			p.Actions = append(p.Actions, plan.Action{Partition: name})
 		}
 		for _, l := range t.Left {
-			p.Left = append(p.Left, repair.Left{Code: l.Code, Partition: l.Partition, Next: l.Next, Root: new(len(p.Roots))})
-			p.Roots = append(p.Roots, repair.Root{Broker: l.Broker})
+			p.Left = append(p.Left, plan.Left{Code: l.Code, Partition: l.Partition, Next: l.Next, Root: new(len(p.Roots))})
+			p.Roots = append(p.Roots, plan.Root{Broker: l.Broker})
 		}
 	}
 	if slices.ContainsFunc(partitions, func(name string) bool { return !wasTried[name] }) {

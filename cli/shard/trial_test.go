@@ -3,14 +3,14 @@ package shard
 import (
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestTrialsOfTwoShardsMakeOnePlan(t *testing.T) {
-	roots := []repair.Root{{}, {Broker: new(int32(7))}}
+	roots := []plan.Root{{}, {Broker: new(int32(7))}}
 	trials := []*trial{
-		saveTrial([]string{"a-0"}, &repair.Plan{Actions: []repair.Action{{Partition: "a-0"}, {Partition: "a-0"}}}),
-		saveTrial([]string{"a-1"}, &repair.Plan{Roots: roots, Left: []repair.Left{{Code: "gap", Partition: "a-1", Root: new(1), Next: "restore it"}}}),
+		saveTrial([]string{"a-0"}, &plan.Plan{Actions: []plan.Action{{Partition: "a-0"}, {Partition: "a-0"}}}),
+		saveTrial([]string{"a-1"}, &plan.Plan{Roots: roots, Left: []plan.Left{{Code: "gap", Partition: "a-1", Root: new(1), Next: "restore it"}}}),
 	}
 	p := joinTrials(trials, []string{"a-0", "a-1"})
 	if len(p.Actions) != 1 || p.Actions[0].Partition != "a-0" || len(p.Left) != 1 {

@@ -8,10 +8,11 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/starts"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report"
 )
 
@@ -51,7 +52,7 @@ func NewWriter(out io.Writer, version string, spec Spec, run Run, inc *incident.
 }
 
 // Add saves the next partition.
-func (w *Writer) Add(p *incident.Partition) {
+func (w *Writer) Add(p *model.Partition) {
 	w.state.encode(savePartition(p, w.inc.Clusters, w.typed))
 }
 
@@ -61,7 +62,7 @@ func (w *Writer) End(notes []logdir.Note, errs []logdir.PathError, s runbook.Sta
 	last := &epilogue{Evidence: w.inc.LaterEvidence(), Notes: notes, Errors: saveErrors(errs), Disks: saveDisks(s.Case.Disks, runbook.LostFolders(s))}
 	if s.Case.HasOneBroker && s.TryPlan != nil {
 		// This shard may not show that the broker is one of several, so it tries every log that may need a repair.
-		starts.Judge(starts.Facts{Case: s.Case, Metadata: &s.Metadata, TryPlan: func(partitions []string) *repair.Plan {
+		starts.Judge(starts.Facts{Case: s.Case, Metadata: &s.Metadata, TryPlan: func(partitions []string) *plan.Plan {
 			plan := s.TryPlan(partitions)
 			last.Trial = saveTrial(partitions, plan)
 			return plan

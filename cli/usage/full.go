@@ -6,7 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -24,7 +24,7 @@ func (r *Report) findSteps() steps.List {
 	if first < 0 || len(r.Set)+len(r.Named)+len(r.NamedPartitions) > 0 {
 		return nil
 	}
-	var stopped []incident.BrokerRef
+	var stopped []model.BrokerRef
 	for _, x := range lists.Filter(r.FullDisks, check.FullDisk.Stops) {
 		stopped = lists.AppendNew(stopped, r.diskOf(x.Dir).Node.Ref)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -17,7 +17,7 @@ import (
 func TestTheStepsCoverEveryFullBroker(t *testing.T) {
 	r := new(Report)
 	r.Again = runbook.OnPaths("bundles")
-	r.Release = func(*incident.Cluster) broker.Version { return broker.Latest }
+	r.Release = func(*model.Cluster) broker.Version { return broker.Latest }
 	for i, b := range verdict.BrokerRefs(1, 2) {
 		dir := &logdir.LogDir{Space: &logdir.Space{Size: 1 << 20, Device: uint64(i)}}
 		r.Disks = append(r.Disks, &Disk{Node: &Node{Ref: b}, Dir: dir})

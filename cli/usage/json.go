@@ -3,6 +3,7 @@ package usage
 import (
 	"kafsck/internal/answer/jsonline"
 	"kafsck/report"
+	"kafsck/report/page"
 )
 
 type replicaLine struct {
@@ -132,7 +133,7 @@ func (x *Replica) line() replicaLine {
 func (x *Replica) Segments() int { return mappedIndexes(x.Dir) / 2 }
 
 // Count fills in the totals of the summary line.
-func (r *Report) Count(s *report.Scope) {
+func (r *Report) Count(s *page.Scope) {
 	s.Replicas = len(r.Replicas)
 	for _, t := range r.Topics {
 		numbers := map[int32]bool{}

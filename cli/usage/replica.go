@@ -5,7 +5,8 @@ import (
 	"errors"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
@@ -203,9 +204,9 @@ func (x *Replica) emptied() bool { return x.DueBytes > 0 && x.Reason == broker.N
 
 // assumed lists the settings that affect the result for the replica but had to be assumed, because
 // the inputs do not show them.
-func (x *Replica) assumed() (list []incident.Setting) {
+func (x *Replica) assumed() (list []clusterstate.Setting) {
 	s := x.settings
-	add := func(candidates ...incident.Setting) {
+	add := func(candidates ...clusterstate.Setting) {
 		for _, c := range candidates {
 			if c.Assumed {
 				list = append(list, c)
@@ -224,7 +225,7 @@ func (x *Replica) assumed() (list []incident.Setting) {
 // uploads is what __remote_log_metadata says about remote storage.
 type uploads struct {
 	to   map[uploadKey]int64
-	read map[*incident.Cluster]int // how many partitions of that topic were read
+	read map[*model.Cluster]int // how many partitions of that topic were read
 }
 
 type uploadKey struct {
@@ -232,8 +233,8 @@ type uploadKey struct {
 	partition int32
 }
 
-func newUploads(remote *incident.RemoteSegments) *uploads {
-	u := &uploads{to: map[uploadKey]int64{}, read: map[*incident.Cluster]int{}}
+func newUploads(remote *topics.RemoteSegments) *uploads {
+	u := &uploads{to: map[uploadKey]int64{}, read: map[*model.Cluster]int{}}
 	for _, s := range remote.Segments {
 		key, to := uploadKey{s.TopicID, s.Partition}, int64(0)
 		if s.Finished && s.Known {

@@ -15,6 +15,7 @@ import (
 	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/runbook"
@@ -38,7 +39,7 @@ type Options struct {
 	Records bool
 	Selects func(topic string, partition int32) bool
 	// Release returns the release of Kafka for which commands are written.
-	Release func(*incident.Cluster) broker.Version
+	Release func(*model.Cluster) broker.Version
 	// CommandConfig is the file with the client properties for Kafka's tools, or "".
 	CommandConfig string
 	// Again returns the command line of a kafsck verb over the same inputs.
@@ -63,8 +64,8 @@ type Report struct {
 
 // Node is one broker or controller.
 type Node struct {
-	Ref     incident.BrokerRef
-	Cluster *incident.Cluster
+	Ref     model.BrokerRef
+	Cluster *model.Cluster
 	// Indexes counts the index files that the node maps into memory: two for each segment.
 	Indexes int
 	// RanUntilMs is the last time at which the node is known to have run.
@@ -85,7 +86,7 @@ func (n *Node) NearMapLimit() bool { return n.Indexes >= mapWarning }
 // Topic holds the replicas of one topic among the inputs.
 type Topic struct {
 	Name     string
-	Cluster  *incident.Cluster
+	Cluster  *model.Cluster
 	Replicas []*Replica // largest first
 	Bytes    int64
 
@@ -97,11 +98,11 @@ type Topic struct {
 // settings are those of one topic on one broker.
 type settings struct {
 	clusterstate.LogSettings
-	config incident.TopicConfig
+	config clusterstate.TopicConfig
 	// before holds the settings as they are without Options.Set. It is nil if Options.Set does not
 	// apply to the topic.
 	before *broker.LogConfig
-	minISR incident.Setting
+	minISR clusterstate.Setting
 }
 
 // Survey measures and judges the inputs. Failed reads are listed in Report.Errors. The returned error comes only from
@@ -140,7 +141,7 @@ func Survey(ctx context.Context, inc *incident.Incident, opt Options) (*Report, 
 	return r, nil
 }
 
-func (r *Report) addCluster(cl *incident.Cluster) {
+func (r *Report) addCluster(cl *model.Cluster) {
 	topics, first := map[string]*Topic{}, len(r.Replicas)
 	for _, b := range cl.Brokers {
 		node := &Node{Ref: cl.BrokerRefs[b], Cluster: cl, RanUntilMs: max(0, cl.Disks[b].Newest.UnixMilli())}

@@ -18,7 +18,7 @@ import (
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // openExport reads an export as kafsck-restore does.
@@ -165,7 +165,7 @@ func comparePlan(t *testing.T, copies string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := repair.Decode(data)
+	plan, err := plan.Decode(data)
 	if err != nil {
 		t.Fatal(err)
 	}

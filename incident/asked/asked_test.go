@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/internal/testing/scenario"
@@ -38,7 +39,7 @@ func unled(fields string) *restorecall.Partition {
 	return with(&restorecall.Partition{Leader: -1, Replicas: []int32{1, 2}, ISR: []int32{1}}, fields)
 }
 
-func result(p *incident.Partition) string {
+func result(p *model.Partition) string {
 	said := []string{string(p.Asked.Outcome)}
 	for _, l := range p.Losses {
 		said = append(said, fmt.Sprintf("lost %d..%d %s %s", *l.From, *l.To, l.Committed, l.Cause))

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 func fromBundle(c *model.Copy) bool { return c.Readable() && c.Log.FromBundle() }
@@ -174,12 +175,12 @@ func (m *missingDetail) epochsSuffice(a, b *model.Copy, s replica.Span) bool {
 
 // isGapOfSetAside reports whether an anomaly only lies between segments that were deleted separately, as by retention
 // and by a truncation.
-func isGapOfSetAside(l *replica.Log, a replica.Anomaly) bool {
-	return l.State == replica.Deleted && a.Kind == replica.SegmentGap
+func isGapOfSetAside(l *replica.Log, a anomaly.Anomaly) bool {
+	return l.State == replica.Deleted && a.Kind == anomaly.SegmentGap
 }
 
 func hasGapOfSetAside(l *replica.Log, s replica.Span) bool {
-	return l.Anomalies.Any(func(a replica.Anomaly) bool { return isGapOfSetAside(l, a) && a.From < s.To && s.From < a.To })
+	return l.Anomalies.Any(func(a anomaly.Anomaly) bool { return isGapOfSetAside(l, a) && a.From < s.To && s.From < a.To })
 }
 
 func fromQuickBundle(c *model.Copy) bool {
@@ -189,8 +190,8 @@ func fromQuickBundle(c *model.Copy) bool {
 // isDamaged reports whether a log has a fault in a span that compaction does not explain. The output of an
 // interrupted cleaner may have one anywhere.
 func (m *missingDetail) isDamaged(l *replica.Log, s replica.Span) bool {
-	return !l.Ascending || l.Swapped || l.Anomalies.Any(func(a replica.Anomaly) bool {
-		isGap := a.Kind == replica.Gap || a.Kind == replica.SegmentGap && !isGapOfSetAside(l, a)
+	return !l.Ascending || l.Swapped || l.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		isGap := a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap && !isGapOfSetAside(l, a)
 		isFault := slices.Contains(model.UnreadableKinds, a.Kind) || (isGap && !m.CompactedAt(a.To-1))
 		return isFault && a.From < s.To && s.From < a.To
 	})
@@ -291,7 +292,7 @@ func (m *missingDetail) askAboutDifferences(anyLeader bool) {
 			for _, s := range spans.Clip(slices.Concat(l.Differing(h), l.Uncompared(h)), max(l.LogStartOffset, h.LogStartOffset), h.LogEndOffset) {
 				// Evidence about lost records is sought from there to the end, as are retries after damage.
 				rest := replica.Span{From: s.From, To: math.MaxInt64}
-				damaged := l.Anomalies.Any(func(a replica.Anomaly) bool { return a.File == nil && a.From < s.To && s.From < a.To })
+				damaged := l.Anomalies.Any(func(a anomaly.Anomaly) bool { return a.File == nil && a.From < s.To && s.From < a.To })
 				if damaged {
 					m.ask(leader, rest, bundle.Batches)
 				}

@@ -7,7 +7,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/epochentries"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // mostEntriesWeighed limits the reads for a leader-epoch-checkpoint that is wrong throughout.
@@ -59,7 +59,7 @@ func isPreferredByMetadata(p *model.Partition, ofBatch, ofEntry int32) bool {
 }
 
 // hasBatch reports whether a copy has a batch with the same epoch. One that cannot be read confirms nothing.
-func hasBatch(c *model.Copy, b *replica.Block) bool {
+func hasBatch(c *model.Copy, b *block.Block) bool {
 	if !c.Readable() {
 		return false
 	}
@@ -68,7 +68,7 @@ func hasBatch(c *model.Copy, b *replica.Block) bool {
 }
 
 // batchAt returns the intact batch that has an offset, unless a bundle lacks its header.
-func batchAt(c *model.Copy, offset int64) (b replica.Block, found bool, err error) {
+func batchAt(c *model.Copy, offset int64) (b block.Block, found bool, err error) {
 	for b, err := range c.Blocks(offset, offset+1) {
 		if bundle.IsMissing(err) {
 			break

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -25,5 +26,5 @@ func TestWhichEntriesOfTheEpochFileAreEvidence(t *testing.T) {
 			elected + "replica 1 e0:0..5 e2:5..6 ; epochs 0:0 6:5", "[{0 0} {2 5}]"},
 		{"No later entry begins inside a batch",
 			"replica 1 e0:0..5 ; batch records=4 ; records e2:9..12 ; epochs 0:0 2:7", "[{0 0} {2 9}]"},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) string { return fmt.Sprint(p.Copies[0].Log.Credible()) })
+	}.Check(t, incident.Options{}, func(p *model.Partition) string { return fmt.Sprint(p.Copies[0].Log.Credible()) })
 }

@@ -8,7 +8,9 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
+	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // endOfCompaction returns the change of cleanup.policy with which a topic stopped being compacted, or nil.
@@ -31,7 +33,7 @@ func mayHaveRemovedBatches(p *model.Partition) bool {
 		return false
 	}
 	return slices.ContainsFunc(live, func(c *model.Copy) bool {
-		gap, found := lists.Find(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool { return a.Kind == replica.Gap })
+		gap, found := lists.Find(c.Log.Anomalies.Kept, func(a anomaly.Anomaly) bool { return a.Kind == anomaly.Gap })
 		return found && !model.HasUnreadableBytes(c) && hasKeyFrom(c, gap.To)
 	})
 }
@@ -140,7 +142,7 @@ func withCleanedSegments(p *model.Partition, c *model.Copy, cleaned, beforeChang
 	end := cleaned
 	gaps, _ := gapsIn(l, cleaned, l.LogEndOffset)
 	for _, a := range gaps {
-		if a.Kind != replica.Gap || a.To <= end {
+		if a.Kind != anomaly.Gap || a.To <= end {
 			continue
 		}
 		isInSegmentOfLine := cleaned > 0 && l.Segments[a.Segment].BaseOffset <= cleaned
@@ -154,21 +156,21 @@ func withCleanedSegments(p *model.Partition, c *model.Copy, cleaned, beforeChang
 
 // gapsIn returns the gaps that overlap the offsets [from, to). The pass lists only the first ones, and a quick run or a
 // bundle cannot supply the others.
-func gapsIn(l *replica.Log, from, to int64) (gaps []replica.Anomaly, isComplete bool) {
+func gapsIn(l *replica.Log, from, to int64) (gaps []anomaly.Anomaly, isComplete bool) {
 	list := l.Anomalies.Kept
-	isComplete = len(lists.Filter(list, replica.IsGap)) == l.Anomalies.Counts[replica.Gap]+l.Anomalies.Counts[replica.SegmentGap]
+	isComplete = len(lists.Filter(list, replica.IsGap)) == l.Anomalies.Counts[anomaly.Gap]+l.Anomalies.Counts[anomaly.SegmentGap]
 	if !isComplete && len(l.Unread) == 0 && !l.FromBundle() {
 		if all, err := l.AnomaliesIn(from, to); err == nil { // the comparison reports a failed read
 			list = all
 			isComplete = true
 		}
 	}
-	isSkipped := slices.ContainsFunc(l.Unread, func(u replica.UnreadRange) bool { return u.From < to && from < u.To })
-	return lists.Filter(list, func(a replica.Anomaly) bool { return replica.IsGap(a) && a.From < to && from < a.To }), isComplete && !isSkipped
+	isSkipped := slices.ContainsFunc(l.Unread, func(u logdir.UnreadRange) bool { return u.From < to && from < u.To })
+	return lists.Filter(list, func(a anomaly.Anomaly) bool { return replica.IsGap(a) && a.From < to && from < a.To }), isComplete && !isSkipped
 }
 
 // isOnOtherReplica reports whether another replica of the same history is known to have all offsets of a gap.
-func isOnOtherReplica(p *model.Partition, c *model.Copy, gap replica.Anomaly) bool {
+func isOnOtherReplica(p *model.Partition, c *model.Copy, gap anomaly.Anomaly) bool {
 	return slices.ContainsFunc(p.ReadableLive(), func(other *model.Copy) bool {
 		l := other.Log
 		covers := l.LogStartOffset <= gap.From && gap.To <= l.LogEndOffset
@@ -186,7 +188,7 @@ func endOfBatches(l *replica.Log, segment int) int64 {
 		return l.LogEndOffset
 	}
 	for _, a := range l.Anomalies.Kept {
-		if a.Kind == replica.SegmentGap && a.Segment == segment+1 {
+		if a.Kind == anomaly.SegmentGap && a.Segment == segment+1 {
 			return a.From
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // inferPolicyFromLine decides the policy of a topic that has a line in cleaner-offset-checkpoint, and no known setting.
@@ -37,10 +37,10 @@ func knowsAllCleaners(p *model.Partition) bool {
 
 // GapAboveCleaner returns a gap that no cleaner's line explains, whose batches another replica has, and the copy with it.
 // A cleaner whose line is not among the inputs would rarely have left just one, so a copy with several does not count.
-func GapAboveCleaner(p *model.Partition) (*model.Copy, replica.Anomaly) {
+func GapAboveCleaner(p *model.Partition) (*model.Copy, anomaly.Anomaly) {
 	live := p.ReadableLive()
 	if len(live) < 2 {
-		return nil, replica.Anomaly{}
+		return nil, anomaly.Anomaly{}
 	}
 	below := cleanedBelow(p)
 	for _, c := range live {
@@ -48,12 +48,12 @@ func GapAboveCleaner(p *model.Partition) (*model.Copy, replica.Anomaly) {
 			return c, gaps[0]
 		}
 	}
-	return nil, replica.Anomaly{}
+	return nil, anomaly.Anomaly{}
 }
 
 // gapsAbove returns the gaps of a copy that end above an offset and its log start. A cleaner writes its line last, so
 // there are none while the files of a cleaning remain, or if the line may be lost.
-func gapsAbove(c *model.Copy, offset int64) []replica.Anomaly {
+func gapsAbove(c *model.Copy, offset int64) []anomaly.Anomaly {
 	l := c.Log
 	_, isCleaning := lists.Find(l.Partition.Segments, func(s *logdir.Segment) bool {
 		return s.Suffix != logdir.NoSuffix && s.BaseOffset >= l.LogStartOffset

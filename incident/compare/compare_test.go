@@ -108,7 +108,7 @@ func TestWhoLeads(t *testing.T) {
 			replica 1 e0:0..8 e2:8..12
 			replica 2 e0:0..5 e1:5..8 e2:8..12` + leadsInEpoch("2", "2") + leadsInEpoch("1", "3"),
 			ruling{Leader: nobody, Judged: true}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) ruling {
+	}.Check(t, incident.Options{}, func(p *model.Partition) ruling {
 		r := ruling{nobody, p.Ruling.Basis, p.Ruling.Judged, p.Stale}
 		if p.Ruling.Leader != nil {
 			r.Leader = p.Ruling.Leader.ID
@@ -184,7 +184,7 @@ func TestWhereReplicasDiffer(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..5`,
 			nil},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []difference) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []difference) {
 		for _, d := range p.Divergences {
 			list = append(list, difference{d.A.Broker.ID, d.B.Broker.ID, d.Kind, d.From, d.To})
 		}
@@ -208,7 +208,7 @@ func TestWhetherATopicIsCompacted(t *testing.T) {
 			policy{true, "cleaner-checkpoint"}},
 		{"A batch with fewer records than offsets shows compaction", "replica 1 ; segment 0 ; batch deltas=0,4",
 			policy{true, "batches"}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) policy { return policy{p.Compacted(), p.Ruling.PolicySource} })
+	}.Check(t, incident.Options{}, func(p *model.Partition) policy { return policy{p.Compacted(), p.Ruling.PolicySource} })
 }
 
 // No CRC covers the leader epoch of a batch. Each row gives the offsets at which broker 1's epochs are taken to start.
@@ -259,7 +259,7 @@ func TestFlippedEpochs(t *testing.T) {
 		{"A last batch that falls back to an earlier epoch is a flipped bit", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=8 field=epoch set=0`,
 			starts{0: 0, 2: 4}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) starts {
+	}.Check(t, incident.Options{}, func(p *model.Partition) starts {
 		all := starts{}
 		for _, r := range p.Copies[0].Log.Lineage {
 			all[r.Epoch] = r.From
@@ -326,7 +326,7 @@ func TestCopiesOfRunningBrokers(t *testing.T) {
 			wait
 			replica 2 e0:0..10`,
 			skew{End: model.EndGrowing}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) skew {
+	}.Check(t, incident.Options{}, func(p *model.Partition) skew {
 		return skew{p.Copies[0].End, p.Divergences[0].CopiedLater, len(p.Undetermined) > 0}
 	})
 }

@@ -10,6 +10,9 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
+	"kafsck/replica/headers"
 )
 
 // No CRC covers the leader epoch in a batch header. A batch that differs from both neighbours is caught by
@@ -43,8 +46,8 @@ func correctEpochs(ctx context.Context, p *model.Partition) {
 }
 
 // suspectEpochs returns the epoch corrections for one log.
-func suspectEpochs(p *model.Partition, c *model.Copy) ([]replica.Doubt, error) {
-	var out []replica.Doubt
+func suspectEpochs(p *model.Partition, c *model.Copy) ([]headers.Doubt, error) {
+	var out []headers.Doubt
 	for r := range lists.Pointers(c.Log.ShortRuns) {
 		if epoch.Cache(c.Log.Checkpoint).Has(r.Epoch) {
 			flipped, err := flippedAtEdge(p, c, r)
@@ -66,7 +69,7 @@ func suspectEpochs(p *model.Partition, c *model.Copy) ([]replica.Doubt, error) {
 
 // flippedAtEdge checks a first or last batch whose epoch occurs elsewhere in the log, but is out of order with its only
 // neighbour. The epoch is suspect if the checkpoint agrees with the neighbour and no other copy agrees with the batch.
-func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doubt, error) {
+func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]headers.Doubt, error) {
 	right := neighbour(r, -1)
 	backwards := r.AtStart() && epochFallsAfter(r) || r.AtEnd() && r.Epoch < r.Before
 	if r.Batches != 1 || !backwards || epoch.Load(c.Log.Checkpoint).EpochFor(max(r.Base, c.Log.LogStartOffset)) != right {
@@ -82,11 +85,11 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 			}
 		}
 	}
-	return []replica.Doubt{{From: r.Base, To: r.End, Written: r.WrittenEpoch, Epoch: right}}, nil
+	return []headers.Doubt{{From: r.Base, To: r.End, Written: r.WrittenEpoch, Epoch: right}}, nil
 }
 
 // checkRun checks each batch of a run. If one batch is right, the others are right too, because they have the same epoch.
-func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) (out []replica.Doubt, err error) {
+func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) (out []headers.Doubt, err error) {
 	for b, err := range c.Blocks(r.Base, r.End) {
 		if err != nil {
 			return nil, err
@@ -100,7 +103,7 @@ func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) (out []replica.
 			says, suspect = rightEpoch(p, c, r, &b)
 		}
 		if suspect {
-			out = append(out, replica.Doubt{From: b.Base, To: b.Next(), Written: b.WrittenEpoch, Epoch: says})
+			out = append(out, headers.Doubt{From: b.Base, To: b.Next(), Written: b.WrittenEpoch, Epoch: says})
 		} else if b.Whole() && !b.Legacy {
 			return nil, nil
 		}
@@ -112,16 +115,16 @@ func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) (out []replica.
 // or the fourth batch is wrong, and the log alone corrects the third. Another copy can confirm the third.
 // Without one, Kafka's reading is kept, in which epoch 2 starts earlier: a follower then truncates too
 // much rather than too little.
-func confirmSuspects(p *model.Partition, c *model.Copy) (out []replica.Doubt, err error) {
+func confirmSuspects(p *model.Partition, c *model.Copy) (out []headers.Doubt, err error) {
 	for _, a := range c.Log.Anomalies.Kept {
-		if a.Kind != replica.EpochOutOfLine {
+		if a.Kind != anomaly.EpochOutOfLine {
 			continue
 		}
 		for b, err := range c.Blocks(a.From, a.From+1) {
 			if err != nil {
 				return nil, err
 			}
-			if b.Flaws&replica.SuspectEpoch == 0 {
+			if b.Flaws&block.SuspectEpoch == 0 {
 				continue
 			}
 			b.Flaws, b.Epoch = 0, b.WrittenEpoch
@@ -136,7 +139,7 @@ func confirmSuspects(p *model.Partition, c *model.Copy) (out []replica.Doubt, er
 				}
 			}
 			if real {
-				out = append(out, replica.Doubt{From: b.Base, To: b.Next(), Written: b.WrittenEpoch, Epoch: b.WrittenEpoch})
+				out = append(out, headers.Doubt{From: b.Base, To: b.Next(), Written: b.WrittenEpoch, Epoch: b.WrittenEpoch})
 			}
 		}
 	}
@@ -145,7 +148,7 @@ func confirmSuspects(p *model.Partition, c *model.Copy) (out []replica.Doubt, er
 
 // epochResumes reports whether a higher epoch comes back after one batch of the lower one, and
 // stays.
-func epochResumes(l diff.Content, b *replica.Block, lower int32) (bool, error) {
+func epochResumes(l diff.Content, b *block.Block, lower int32) (bool, error) {
 	if b.WrittenEpoch <= lower {
 		return false, nil
 	}
@@ -162,7 +165,7 @@ func epochResumes(l diff.Content, b *replica.Block, lower int32) (bool, error) {
 }
 
 // rightEpoch judges a batch of a short run that no other copy decides. right is a neighbour's epoch.
-func rightEpoch(p *model.Partition, c *model.Copy, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
+func rightEpoch(p *model.Partition, c *model.Copy, r *replica.Run, b *block.Block) (right int32, suspect bool) {
 	switch {
 	case neverElected(p, c.Log, r.Epoch, b.MaxTimestamp):
 		return neighbour(r, epoch.Load(c.Log.Checkpoint).EpochFor(b.Base)), true
@@ -221,7 +224,7 @@ func neighbour(r *replica.Run, e int32) int32 {
 // epochByCopies looks up a batch in the other copies. A different epoch there counts if that copy confirms
 // it (confirmsEpoch), it fits between the neighbours here, and no retry explains it. A copy without the batch
 // can only confirm that the epoch existed.
-func epochByCopies(p *model.Partition, c *model.Copy, r *replica.Run, batch *replica.Block) (says int32, known bool, err error) {
+func epochByCopies(p *model.Partition, c *model.Copy, r *replica.Run, batch *block.Block) (says int32, known bool, err error) {
 	for _, o := range p.Copies {
 		if o == c || !o.Readable() {
 			continue
@@ -252,7 +255,7 @@ func epochByCopies(p *model.Partition, c *model.Copy, r *replica.Run, batch *rep
 
 // confirmsEpoch reports whether a copy's epoch for a batch outweighs run r: several of its batches have
 // that epoch, or its checkpoint has it and r is out of order.
-func confirmsEpoch(l *replica.Log, b *replica.Block, r *replica.Run) bool {
+func confirmsEpoch(l *replica.Log, b *block.Block, r *replica.Run) bool {
 	for _, x := range l.Lineage {
 		if x.Epoch == b.Epoch && x.From <= b.Base && b.Base < x.To && (x.From < b.Base || x.To > b.Next()) {
 			return true
@@ -264,7 +267,7 @@ func confirmsEpoch(l *replica.Log, b *replica.Block, r *replica.Run) bool {
 // epochByCheckpoint judges a run whose epoch the directory's checkpoint lacks. The checkpoint may itself have lost an
 // entry, so it is trusted only if two things hold. A neighbour of the run has the epoch that the checkpoint gives for
 // these offsets. And the run is odd anyway: it is at an end of the log, or a lower epoch follows it.
-func epochByCheckpoint(l *replica.Log, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
+func epochByCheckpoint(l *replica.Log, r *replica.Run, b *block.Block) (right int32, suspect bool) {
 	f := epoch.Load(l.Checkpoint).EpochFor(b.Base)
 	switch {
 	case r.AtEnd():

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // dropReplacedSegments rereads compacted logs that were copied in the middle of a swap: the
@@ -68,8 +69,8 @@ func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
 // DeletedMeanwhile reports whether retention may have deleted the segments of some offsets after
 // older ones had been copied. Unless a log start confirms it, they are recorded as undetermined.
 func DeletedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
-	if !c.Hot() || !c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.SegmentGap && a.From <= from && to <= a.To
+	if !c.Hot() || !c.Log.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.SegmentGap && a.From <= from && to <= a.To
 	}) {
 		return false
 	}

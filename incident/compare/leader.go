@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // findPolicy decides whether the topic is compacted. It uses cleanup.policy if the running cluster or its stored state gives it,
@@ -52,7 +53,7 @@ func findPolicy(p *model.Partition) {
 	for c := range p.ReadableCopies {
 		// Once the settings are gone with the topic, a gap inside a segment is the cleaner's work too.
 		isDeleted := p.Removal != "" && p.Metadata.Topic == nil
-		if c.Log.Sparse || (isDeleted && c.Log.Anomalies.Counts[replica.Gap] > 0) {
+		if c.Log.Sparse || (isDeleted && c.Log.Anomalies.Counts[anomaly.Gap] > 0) {
 			r.Policy, r.PolicySource = model.CompactPolicy, "batches"
 			return
 		}

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // twins are two batches with the same bytes at the same offsets, but in different epochs. Either one epoch is damaged, or
@@ -19,8 +20,8 @@ import (
 //	         a retry                   damage, because both logs go on in epoch 3
 type twins struct {
 	own, other *replica.Log
-	run        *replica.Run   // the short run that has own's batch
-	theirs     *replica.Block // other's batch
+	run        *replica.Run // the short run that has own's batch
+	theirs     *block.Block // other's batch
 }
 
 // mayBeRetry reports whether own's batch can be right, although the other copy's is right too.

@@ -4,8 +4,9 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // equal writes batches whose bytes do not depend on their epoch.
@@ -98,9 +99,9 @@ func TestEqualBytesInTwoEpochs(t *testing.T) {
 		{"Otherwise the other copy corrects it",
 			first("e1:4..5") + junk + second("e3:4..5", "e3:5..9"),
 			reading{starts{0: 0, 3: 4}, 1}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) reading {
+	}.Check(t, incident.Options{}, func(p *model.Partition) reading {
 		log := p.Copies[0].Log
-		got := reading{starts{}, int64(log.Anomalies.Counts[replica.EpochOutOfLine])}
+		got := reading{starts{}, int64(log.Anomalies.Counts[anomaly.EpochOutOfLine])}
 		for _, r := range log.Lineage {
 			got.Starts[r.Epoch] = r.From
 		}

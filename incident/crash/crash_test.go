@@ -172,7 +172,7 @@ func TestWhenAllInSyncReplicasCrashed(t *testing.T) {
 			[]crash{{Brokers: brokers(1, 2, 3), Pending: true}}},
 		{"The crash of a deleted topic does not matter", bothDown + "delete" + equalLogs,
 			nil},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []crash) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []crash) {
 		for _, c := range p.Crashes {
 			var ids []int32
 			for _, process := range c.Processes {
@@ -245,7 +245,7 @@ func TestWhatIsAtRiskBeforeTheStart(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..6 ; --leader 1`,
 			outlook{MayLead: brokers(1), End: 10}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) outlook {
+	}.Check(t, incident.Options{}, func(p *model.Partition) outlook {
 		c := p.PendingCrash()
 		o := outlook{MayLead: c.MayLead, End: *c.End}
 		if c.Shortest != nil {
@@ -276,7 +276,7 @@ func TestWhereTheLogEndedAtACrash(t *testing.T) {
 		{"An older history does not show where an uncleanly elected leader wrote", electedUncleanly + "--dead 2", notKnown},
 		{"The disk of that leader does", electedUncleanly + "replica 2 e0:0..5 e1:5..12", 12},
 		{"So does a replica that has followed it", electedUncleanly + "replica 3 e0:0..5 e1:5..12 ; --dead 2", 12},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) int64 {
+	}.Check(t, incident.Options{}, func(p *model.Partition) int64 {
 		if end := p.PendingCrash().End; end != nil {
 			return *end
 		}
@@ -346,7 +346,7 @@ func TestWhatSettlesACrash(t *testing.T) {
 			settled{}},
 		{"Damage below the surviving end is not blamed on the crash", bothRestarted + "replica 1 e0:0..10 e2:10..12 ; damage batch=4 field=crc\nreplica 2 e0:0..10 e2:10..12 ; damage batch=4 field=crc",
 			settled{Causes: []string{model.CauseDamage}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) settled {
+	}.Check(t, incident.Options{}, func(p *model.Partition) settled {
 		s := settled{By: p.Crashes[0].SettledBy}
 		for _, l := range p.Losses {
 			s.Causes = append(s.Causes, l.Cause)

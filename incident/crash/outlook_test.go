@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/crash"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -20,5 +21,5 @@ func TestWhoStaysInTheELR(t *testing.T) {
 		{"A broker that shut down cleanly stays, and leads", stoppedBeforeTheCrash, brokers(2)},
 		{"A new, empty disk has no clean shutdown file, so the last leader may lead instead", stoppedBeforeTheCrash + "broker 2 dir=new-disk", brokers(1, 2)},
 		{"A directory that has only the metadata log needs no such file", stoppedBeforeTheCrash + "broker 2 dir=metadata ; topic __cluster_metadata-0 ; segment 0", brokers(2)},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) []int32 { return crash.Outlook(p, false).MayLead })
+	}.Check(t, incident.Options{}, func(p *model.Partition) []int32 { return crash.Outlook(p, false).MayLead })
 }

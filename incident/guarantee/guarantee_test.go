@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -21,7 +22,7 @@ const (
 	tailOnFirst = "replica 1 e0:0..8\nreplica 2 e0:0..5 e2:5..9\n"
 )
 
-func grades(p *incident.Partition) (list []commitment.Grade) {
+func grades(p *model.Partition) (list []commitment.Grade) {
 	for _, l := range p.Losses {
 		list = append(list, l.Committed)
 	}
@@ -89,7 +90,7 @@ func TestAnEndThatAPowerCutHasLeft(t *testing.T) {
 	}.Check(t, incident.Options{}, settlements)
 }
 
-func settlements(p *incident.Partition) (list []string) {
+func settlements(p *model.Partition) (list []string) {
 	for _, c := range p.Crashes {
 		list = append(list, c.SettledBy)
 	}

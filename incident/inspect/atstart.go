@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // markExceptions marks the findings that need something before the start of this log, although their kind usually does not.
@@ -94,7 +95,7 @@ func isCutOff(c *model.Copy, load check.Loader) bool {
 	}
 	// A repair of the recovery points comes first, and the start then passes over the older segments.
 	hasRecoveryPoints := dir.RecoveryPoints != nil && dir.RecoveryPoints.Malformed == nil && len(dir.RecoveryPoints.Entries) > 0
-	stays := func(a replica.Anomaly) bool {
+	stays := func(a anomaly.Anomaly) bool {
 		isActive := a.Segment == len(c.Log.Segments)-1
 		if a.From < 0 {
 			return !isActive
@@ -105,7 +106,7 @@ func isCutOff(c *model.Copy, load check.Loader) bool {
 }
 
 func hasOnlyActiveTail(c *model.Copy) bool {
-	return !slices.ContainsFunc(c.Log.Damage(true), func(a replica.Anomaly) bool {
+	return !slices.ContainsFunc(c.Log.Damage(true), func(a anomaly.Anomaly) bool {
 		precedesBatches := a.From >= 0 && a.From < c.Log.LogEndOffset
 		return a.Segment != len(c.Log.Segments)-1 || precedesBatches
 	})
@@ -113,7 +114,7 @@ func hasOnlyActiveTail(c *model.Copy) bool {
 
 // isDamagedOnlyAtEnd reports whether a repair can cut all damage off without leaving a hole.
 func isDamagedOnlyAtEnd(c *model.Copy) bool {
-	return !slices.ContainsFunc(c.Log.Damage(true), func(a replica.Anomaly) bool {
+	return !slices.ContainsFunc(c.Log.Damage(true), func(a anomaly.Anomaly) bool {
 		lacksOffsets := a.From >= 0 && a.From < a.To
 		return a.Segment != len(c.Log.Segments)-1 && lacksOffsets
 	})

@@ -32,7 +32,7 @@ func TestWhatKafkaHealsOrCannotRefetchNeedsNothing(t *testing.T) {
 		{"Kafka ignores a negative log start", plain + start, result{finding.LogStartNegative, model.FindsIntact}},
 		{"The leader has the same invalid records under a valid CRC", plain + records, result{finding.InnerRecordInvalid, model.FindsIntact}},
 		{"An invalid marker counts if recovery stops at it", plain + marker, result{finding.TransactionMarkerInvalid, model.KeepsDamage}},
-	}.Check(t, incident.Options{Files: true, Records: true}, func(p *incident.Partition) result {
+	}.Check(t, incident.Options{Files: true, Records: true}, func(p *model.Partition) result {
 		r := result{AtStart: p.Live()[0].AtStart}
 		for _, f := range p.Findings {
 			if r.Code == "" && f.Severity > finding.Note {

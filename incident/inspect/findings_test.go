@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -88,7 +89,7 @@ func TestFindingsThatNeedSeveralCopies(t *testing.T) {
 			found{finding.LeftoverDirectory: finding.Loss}},
 		{"It is a note if another replica reaches as far", "replica 1 e0:0..5 ; " + deleteDir + "records e0:0..6 ; replica 2 e0:0..6",
 			found{finding.LeftoverDirectory: finding.Note}},
-	}.Check(t, incident.Options{Tell: true}, func(p *incident.Partition) found {
+	}.Check(t, incident.Options{Tell: true}, func(p *model.Partition) found {
 		all := found{}
 		for _, f := range p.Findings {
 			all[f.Code] = f.Severity

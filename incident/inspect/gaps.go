@@ -6,7 +6,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // reportDoubtedGaps says that gaps were taken for compaction, although no input shows that the topic is compacted.
@@ -18,7 +18,7 @@ func reportDoubtedGaps(p *model.Partition) {
 		reportGapAboveCleaner(p)
 		return
 	}
-	c, found := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.Anomalies.Counts[replica.Gap] > 0 })
+	c, found := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.Anomalies.Counts[anomaly.Gap] > 0 })
 	if !found {
 		return
 	}

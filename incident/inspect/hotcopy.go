@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/compare"
 	"kafsck/incident/model"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // withoutCopyArtifacts leaves out the findings about a log that only say that its files were read at
@@ -37,8 +38,8 @@ func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool 
 	case check.Has(f.Code, check.Transient):
 		return true // records that are really missing are reported as a gap or a short log
 	case f.Code == finding.SegmentGap:
-		return !c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
-			return a.Kind == replica.SegmentGap && c.Log.IsUnexplainedGap(a) && !compare.DeletedMeanwhile(p, c, a.From, a.To)
+		return !c.Log.Anomalies.Any(func(a anomaly.Anomaly) bool {
+			return a.Kind == anomaly.SegmentGap && c.Log.IsUnexplainedGap(a) && !compare.DeletedMeanwhile(p, c, a.From, a.To)
 		})
 	case f.Code == finding.InterruptedSwap:
 		return compare.CleanedMeanwhile(p, c, from, to)

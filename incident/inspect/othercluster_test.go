@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -39,7 +40,7 @@ func TestLogsOfAnotherCluster(t *testing.T) {
 		{"A foreign topic id alone may be damage", created + foreign + "pid=999 pepoch=0 seq=0", nil},
 		{"In a larger cluster, its epochs may be those of a deleted topic", "create 1,2\n" + foreign + "epoch=5 ; epochs 5:0", nil},
 		{"Without metadata, nothing is known", clean + log + newIDs, nil},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []finding.Severity) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []finding.Severity) {
 		for _, f := range p.Findings {
 			if f.Code == finding.LogOfOtherCluster {
 				list = append(list, f.Severity)

@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // maxSwapFiles bounds the files that are named in one finding.
@@ -174,7 +175,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 				continue
 			}
 			switch a.Kind {
-			case replica.TornTail, replica.JunkBytes, replica.ZeroTail, replica.ZeroHole, replica.BadChecksum, check.UnknownMagic, replica.IndexPointsNowhere:
+			case anomaly.TornTail, anomaly.JunkBytes, anomaly.ZeroTail, anomaly.ZeroHole, anomaly.BadChecksum, check.UnknownMagic, anomaly.IndexPointsNowhere:
 			default:
 				continue
 			}

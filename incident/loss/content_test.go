@@ -21,12 +21,13 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // inMemory is a log without files.
 type inMemory struct {
 	diff.Content
-	blocks  []replica.Block
+	blocks  []block.Block
 	records map[int64][]batch.Record // by base offset
 }
 
@@ -34,8 +35,8 @@ func (h inMemory) Differing(diff.Content) []replica.Span {
 	return []replica.Span{{From: 0, To: math.MaxInt64}}
 }
 
-func (h inMemory) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
-	return func(yield func(replica.Block, error) bool) {
+func (h inMemory) Blocks(from, to int64) iter.Seq2[block.Block, error] {
+	return func(yield func(block.Block, error) bool) {
 		for _, b := range h.blocks {
 			if b.Base < to && from <= b.Last && !yield(b, nil) {
 				return
@@ -44,7 +45,7 @@ func (h inMemory) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 	}
 }
 
-func (h inMemory) Records(b *replica.Block, _ *batch.Decompressor) iter.Seq2[batch.Record, error] {
+func (h inMemory) Records(b *block.Block, _ *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
 		for _, r := range h.records[b.Base] {
 			if !yield(r, nil) {

@@ -11,6 +11,8 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/logread"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // damagedForks finds the batches of an abandoned fork that no copy has intact. The comparison of records skips damaged
@@ -23,12 +25,12 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 			continue
 		}
 		start := max(leader.Log.LogStartOffset, c.Log.LogStartOffset)
-		check := func(b replica.Block, before, after int32) {
+		check := func(b block.Block, before, after int32) {
 			if e, ok := forkEpoch(j.p, leader, &b, b.WrittenEpoch, c.Log.CredibleLoaded().EpochFor(b.Last), before, after); ok {
 				out = append(out, j.forkLosses(read, leader, c, &b, max(b.Base, start), e)...)
 			}
 		}
-		var damaged []replica.Block
+		var damaged []block.Block
 		before := int32(-1)
 		for b := range logread.Each(read, diff.Outline(c.Content(), start, math.MaxInt64)) {
 			if b.Whole() {
@@ -36,16 +38,16 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 					check(d, before, b.Epoch)
 				}
 				damaged, before = damaged[:0], b.Epoch
-			} else if b.Flaws&replica.Misplaced == 0 {
+			} else if b.Flaws&block.Misplaced == 0 {
 				damaged = append(damaged, b)
 			}
 		}
 		// Junk at the end has no offsets of its own. The high watermark says how far the log reached.
 		end, hw := c.Log.LogEndOffset, c.Log.HighWatermark
 		reachedFurther := hw != nil && *hw > end && c.End == model.EndFinal
-		isJunkAtEnd := func(a replica.Anomaly) bool { return a.Kind == replica.JunkBytes && a.From < 0 }
+		isJunkAtEnd := func(a anomaly.Anomaly) bool { return a.Kind == anomaly.JunkBytes && a.From < 0 }
 		if reachedFurther && epoch.Load(c.Log.Credible()).EpochFor(*hw-1) == before && c.Log.Anomalies.Any(isJunkAtEnd) {
-			damaged = append(damaged, replica.Block{Base: end, Last: *hw - 1, WrittenEpoch: -1, Flaws: replica.Unreadable})
+			damaged = append(damaged, block.Block{Base: end, Last: *hw - 1, WrittenEpoch: -1, Flaws: block.Unreadable})
 		}
 		for _, d := range damaged {
 			check(d, before, -1)
@@ -57,7 +59,7 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 // forkEpoch returns the epoch of a damaged batch, and whether the batch belongs to another history than the leader's.
 // The sources are its header, the epoch checkpoint and the batches before and after it. Any one may be wrong, so two
 // must agree. Only the batch before it may have the leader's epoch, since the fork may begin here.
-func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header, listed, before, after int32) (int32, bool) {
+func forkEpoch(p *model.Partition, leader *model.Copy, b *block.Block, header, listed, before, after int32) (int32, bool) {
 	votes, own := []int32{header, listed, before, after}, leader.EpochAt(max(b.Base, leader.Log.LogStartOffset))
 	for i, e := range votes {
 		switch {
@@ -76,7 +78,7 @@ func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header,
 }
 
 // forkLosses grades the offsets of c's damaged batch b, from an offset on, that no copy has in epoch e.
-func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *replica.Block, from int64, e int32) (out []model.Loss) {
+func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *block.Block, from int64, e int32) (out []model.Loss) {
 	rest := spans.Clip([]replica.Span{{From: b.Base, To: b.Next()}}, from, math.MaxInt64)
 	p := j.p
 	for o := range p.ReadableCopies {

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // grader turns the ranges that one log lacks into counted and graded losses.
@@ -136,7 +137,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 
 // wasTakenBelowMinISR reports whether a batch must be that of an acks=1 or acks=0 producer. Idempotent producers and the
 // coordinators always use acks=all, so a timestamp of theirs in such a time comes from a wrong clock.
-func (g *grader) wasTakenBelowMinISR(holder *model.Copy, b *replica.Block) bool {
+func (g *grader) wasTakenBelowMinISR(holder *model.Copy, b *block.Block) bool {
 	isIdempotent := !b.Legacy && !b.Summary && b.ProducerID >= 0
 	if isIdempotent || g.isInternalTopic() || len(g.shortfalls) == 0 {
 		return false
@@ -146,7 +147,7 @@ func (g *grader) wasTakenBelowMinISR(holder *model.Copy, b *replica.Block) bool 
 
 // wasAppendedInShortfall dates a batch by its segment's file, if its timestamp is not that of the append. Producers choose
 // timestamps, as in a replay of old events. Only the leader's file counts, because a follower may have fetched the batch later.
-func (g *grader) wasAppendedInShortfall(holder *model.Copy, b *replica.Block) bool {
+func (g *grader) wasAppendedInShortfall(holder *model.Copy, b *block.Block) bool {
 	l := holder.Log
 	if b.Summary || b.Segment < 0 || b.Segment >= len(l.Segments) {
 		return false
@@ -231,7 +232,7 @@ func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) mode
 
 // isAborted reports whether a batch belongs to an aborted transaction. It checks every holder, because a shorter one
 // may end before the marker.
-func (g *grader) isAborted(b *replica.Block, holders []*model.Copy) (bool, error) {
+func (g *grader) isAborted(b *block.Block, holders []*model.Copy) (bool, error) {
 	if b.Legacy || !b.Attributes.Transactional() {
 		return false, nil
 	}

@@ -336,7 +336,7 @@ func TestWhatMayBeNewerThanTheCopies(t *testing.T) {
 			wait
 			replica 2 e0:0..10`,
 			result{}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) result {
+	}.Check(t, incident.Options{}, func(p *model.Partition) result {
 		r := result{Lost: each(func(l model.Loss) span { return span{*l.From, *l.To} })(p)}
 		for _, u := range p.Undetermined {
 			r.Undetermined = append(r.Undetermined, span{u.From, u.To})
@@ -376,7 +376,7 @@ func TestWhatGroupsHadRead(t *testing.T) {
 			commit g 10 0
 			commit g 5 0`,
 			[]reader{{"g", 10, model.MeetsAgain}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []reader) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []reader) {
 		for _, g := range p.Losses[0].Groups {
 			list = append(list, reader{g.Group, g.Read, g.Meets})
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -52,7 +53,7 @@ func TestOffsetsThatFilesShow(t *testing.T) {
 		{"Indexes from the log end on show that too",
 			alone + short + " ; file 00000000000000000005.index zeros=0 ; file 00000000000000000009.index zeros=0", later},
 		{"A later index alone does not", alone + short + " ; file 00000000000000000009.index zeros=0", nil},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []graded) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []graded) {
 		for _, l := range p.Losses {
 			list = append(list, gradeOf(l))
 		}

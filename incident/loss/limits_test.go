@@ -118,7 +118,7 @@ func TestLimitsOfLaterAcknowledgements(t *testing.T) {
 			result{Lost: []span{{3, 6}}, Undetermined: []span{{6, 7}}}},
 		{"After an unclean election in the log's last epoch, the order of the lines does not matter", truncated + "acked e0:0..5 e1:5..7 e0:5..7",
 			result{Lost: []span{{5, 7}}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) result {
+	}.Check(t, incident.Options{}, func(p *model.Partition) result {
 		r := result{Lost: each(func(l model.Loss) span { return span{*l.From, *l.To} })(p)}
 		for _, u := range p.Undetermined {
 			r.Undetermined = append(r.Undetermined, span{u.From, u.To})

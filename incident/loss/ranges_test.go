@@ -22,8 +22,8 @@ func orNotKnown(n *int64) int64 {
 func brokers(ids ...int32) []int32 { return ids }
 
 // each returns a function that picks fields from every loss of a partition.
-func each[T any](pick func(model.Loss) T) func(*incident.Partition) []T {
-	return func(p *incident.Partition) (list []T) {
+func each[T any](pick func(model.Loss) T) func(*model.Partition) []T {
+	return func(p *model.Partition) (list []T) {
 		for _, l := range p.Losses {
 			list = append(list, pick(l))
 		}
@@ -257,10 +257,10 @@ func TestWhatEachCandidateWouldLose(t *testing.T) {
 			replica 1 e0:0..10 ; hw 12
 			replica 2 e0:0..10`,
 			result{[]lost{{10, 12, model.CauseUnknown, nil}}, []candidate{{1, true, nil}, {2, false, nil}}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) result {
+	}.Check(t, incident.Options{}, func(p *model.Partition) result {
 		r := result{LostAlready: each(lostOf)(p)}
 		for _, c := range p.Candidates {
-			r.Candidates = append(r.Candidates, candidate{c.Leader.ID, c.Eligible, each(lostOf)(&incident.Partition{Losses: c.Losses})})
+			r.Candidates = append(r.Candidates, candidate{c.Leader.ID, c.Eligible, each(lostOf)(&model.Partition{Losses: c.Losses})})
 		}
 		return r
 	})

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/splice"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // maxMendBytes limits the bytes read to find a repair source.
@@ -90,7 +91,7 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 	}
 	read := &logread.Reader{Ctx: context.Background()}
 	t := splice.NewTarget(read, log, false)
-	t.Blocks = func(l *replica.Log, from, to int64) iter.Seq[replica.Block] {
+	t.Blocks = func(l *replica.Log, from, to int64) iter.Seq[block.Block] {
 		return logread.Each(read, diff.Exact(copyOf[l].Content()).Blocks(from, to))
 	}
 	var h splice.Hole

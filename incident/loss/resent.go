@@ -5,7 +5,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident/model"
 	"kafsck/internal/logs/resend"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // nearFork is how many offsets on each side of a fork are read to see what its producers did.
@@ -39,7 +39,7 @@ type resumption struct {
 
 func readResumption(leader *model.Copy, fork int64) (resumption, error) {
 	r := resumption{unbroken: true}
-	last := map[int64]replica.Block{} // of each producer, before the fork
+	last := map[int64]block.Block{} // of each producer, before the fork
 	after := resend.Window{}
 	for b, err := range leader.Blocks(fork-nearFork, fork+nearFork) {
 		switch {

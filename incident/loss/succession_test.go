@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -49,7 +50,7 @@ func TestATruncationHasOneGradeInACopyAndInAServerLog(t *testing.T) {
 			{"A server log after " + c.name, history + loads + truncates(0, 5, 0) + "change isr=1,2\nreplica 1" + records + "replica 2" + records, c.want},
 		}...)
 	}
-	rules.Check(t, incident.Options{}, each(func(l incident.Loss) graded {
+	rules.Check(t, incident.Options{}, each(func(l model.Loss) graded {
 		g := gradeOf(l)
 		if g.Committed == unknown {
 			g.By = nil

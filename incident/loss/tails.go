@@ -14,6 +14,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // beyondEnds finds the tails that the files of a replica name and that no copy of the same history reaches.
@@ -108,8 +109,8 @@ func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
 	isOlder := own < other.LatestEpoch()
 	wasElected := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == own && x.Leader == c.Broker.ID })
 	// A truncation cuts between batches, so junk at the end is what remains of a lost tail.
-	endsInJunk := c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.TornTail || (a.Kind == replica.JunkBytes && a.From < 0)
+	endsInJunk := c.Log.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.TornTail || (a.Kind == anomaly.JunkBytes && a.From < 0)
 	})
 	return !isOlder && !wasElected && !endsInJunk
 }

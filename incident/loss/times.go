@@ -9,7 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/model"
 	"kafsck/internal/files/bundle"
-	"kafsck/replica"
+	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
@@ -34,7 +34,7 @@ type recordTimes struct {
 	// err is a failed read.
 	err error
 
-	block  replica.Block
+	block  block.Block
 	isRead bool
 	// records are those of block. If there are none, boundMs stands for each of them.
 	records []recordTime
@@ -48,7 +48,7 @@ type recordTimes struct {
 
 type recordTime struct{ offset, ms int64 }
 
-func (t *recordTimes) moveTo(b *replica.Block) {
+func (t *recordTimes) moveTo(b *block.Block) {
 	t.previousMs = t.block.MaxTimestamp
 	t.block = *b
 	t.isRead = false

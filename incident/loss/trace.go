@@ -14,6 +14,8 @@ import (
 	"kafsck/internal/logs/splice"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // addTraces enters the losses that are known from other evidence than a copy of the records.
@@ -126,7 +128,7 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) (out []model.Loss
 		find := heldNowhere
 		// In a compacted topic, unreadable bytes prove no loss: their offsets may have been empty, or their records may
 		// have been superseded. Another copy shows which records count. Where none does, they are possibly lost.
-		if compacted && b.Flaws&replica.Unreadable != 0 {
+		if compacted && b.Flaws&block.Unreadable != 0 {
 			find = coveredNowhere
 		}
 		rest, err := find(p, leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
@@ -182,7 +184,7 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 		// Kafka starts a new segment before an offset that does not fit the index
 		// (LogSegment.canConvertToRelativeOffset), so no record was appended in such a gap. The offsets come from a
 		// cleaner that merged segments (KAFKA-5413), or are wrong.
-		if base := leader.Log.Segments[a.Segment].BaseOffset; a.Kind == replica.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
+		if base := leader.Log.Segments[a.Segment].BaseOffset; a.Kind == anomaly.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
 			continue
 		}
 		rest, err := heldNowhere(p, leader, replica.Span{From: max(a.From, from), To: a.To})

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/scenario"
@@ -27,7 +28,7 @@ func TestACountIsExactOnlyIfTheEntireRangeWasSeen(t *testing.T) {
 		{"Another replica has them", "replica 3 e0:0..12\n" + leader + newest, "15 records, offsets 5–19"},
 		{"The leader's segments were not copied", stopped + holder + "replica 2 e2:25..30 ; epochs 0:0 2:5", "an unknown number of records, offsets 5–19"},
 		{"A follower that only lags has lost nothing", "replica 1 e0:3..5 ; epochs 0:0\nreplica 2 e2:25..30 ; epochs 0:0 2:5", ""},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{}, func(p *model.Partition) string {
 		ranges := narrate.LostRanges(p.Losses)
 		if ranges.Losses == 0 {
 			return ""

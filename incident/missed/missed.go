@@ -23,6 +23,7 @@ import (
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Find sets p.Missed. It runs before the replicas are compared, so that the comparison and the search for losses can
@@ -167,8 +168,8 @@ func showsLoss(c *model.Copy, from, to int64) bool {
 			return true
 		}
 	}
-	return model.DamagedAt(c, from, to) || c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.IndexPointsNowhere && from <= a.From && a.From < to
+	return model.DamagedAt(c, from, to) || c.Log.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.IndexPointsNowhere && from <= a.From && a.From < to
 	})
 }
 
@@ -224,8 +225,8 @@ func (x *pair) absenceOfUndeleted() (absence, bool) {
 		return away, true
 	}
 	away, found := lists.Find(x.absences, func(a absence) bool { return !a.isKnown })
-	return away, found && x.holder.Log.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.Gap && x.neverHad(&gap{Span: replica.Span{From: a.From, To: a.To}})
+	return away, found && x.holder.Log.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.Gap && x.neverHad(&gap{Span: replica.Span{From: a.From, To: a.To}})
 	})
 }
 

@@ -41,7 +41,7 @@ func TestWhoHasMissedATombstone(t *testing.T) {
 		{"Each of two followers is named",
 			"create 1,2,3 cleanup.policy=compact delete.retention.ms=300000\nchange isr=1\nwrite e0:3..6\nwait\nchange isr=1,2,3\n" +
 				witness + holder + "replica 3 e0:0..3 e0:4..6 ; hw 6", []string{found, "broker 3 has offset 1"}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []string) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []string) {
 		for _, m := range p.Missed {
 			text := fmt.Sprintf("broker %s has %s", m.Holder.Broker.Name, words.Offsets(m.Ranges[0].From, m.Ranges[0].To))
 			list = append(list, text+words.When(m.Pending, ", before the gap")+words.When(m.Leads, ", and leads"))
@@ -58,7 +58,7 @@ func TestWhetherTheRecordMayBeLostInstead(t *testing.T) {
 	scenario.Rules[[]bool]{
 		{"Anything can remove an entire batch", compacted + longAway + witness + holder, []bool{true}},
 		{"Only the cleaner takes a record out of its batch", compacted + longAway + thinned + intact, []bool{false}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []bool) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []bool) {
 		for _, m := range p.Missed {
 			list = append(list, model.IsDisputed(m))
 		}
@@ -76,7 +76,7 @@ func TestFromWhomTheHolderCanFetchAgain(t *testing.T) {
 		{"From an in-sync follower, if it leads itself", compacted + longAway + "leader 2\n" + thinned + intact, "1"},
 		{"Not from one outside the ISR", compacted + longAway + "leader 2 isr=2\n" + thinned + intact, "nobody"},
 		{"Nor while the record may be lost", compacted + longAway + witness + holder, "nobody"},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{}, func(p *model.Partition) string {
 		switch {
 		case len(p.Missed) != 1:
 			return fmt.Sprint(len(p.Missed), " entries")

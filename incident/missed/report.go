@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Report adds a divergence for each replica in p.Missed, and finds the replica from which the holders can fetch the
@@ -107,9 +108,9 @@ func isFit(p *model.Partition, c *model.Copy) bool {
 	lacksRecords := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool {
 		return d.Bad >= 0 && [2]*model.Copy{d.A, d.B}[d.Bad] == c && !d.CopiedLater
 	})
-	isDamage := func(a replica.Anomaly) bool { // a preallocated segment ends in zeros while its broker runs
+	isDamage := func(a anomaly.Anomaly) bool { // a preallocated segment ends in zeros while its broker runs
 		isLast := a.Segment == len(c.Log.Segments)-1
-		return a.Kind != replica.ZeroTail || !isLast || c.Log.EndsBelowHighWatermark()
+		return a.Kind != anomaly.ZeroTail || !isLast || c.Log.EndsBelowHighWatermark()
 	}
 	isDamaged := lacksRecords || (slices.ContainsFunc(c.Log.Damage(true), isDamage) && !c.Hot())
 	isStopped := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped
@@ -124,7 +125,7 @@ func MayHaveMissed(p *model.Partition, holder, witness *model.Copy) bool {
 
 // MayHaveFetchedGap reports whether a copy has gaps, and has caught up from old records after tombstones could expire.
 func MayHaveFetchedGap(p *model.Partition, c *model.Copy) bool {
-	if !p.Compacted() || c.Log.Anomalies.Counts[replica.Gap] == 0 {
+	if !p.Compacted() || c.Log.Anomalies.Counts[anomaly.Gap] == 0 {
 		return false
 	}
 	return slices.ContainsFunc(absencesOf(p, c, c), func(a absence) bool { return a.isTooLong() && !a.isOngoing && !a.beganEmpty })

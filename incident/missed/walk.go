@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // walk goes through the batch headers of the holder's log as it will be once it has caught up with the witness. It finds
@@ -72,7 +73,7 @@ func (x *pair) walk() (*walk, error) {
 }
 
 // headers yields the batch headers of a copy. It fails where a bundle lacks them, because no estimate shows a gap.
-func headers(c *model.Copy, from, to int64) iter.Seq2[replica.Block, error] {
+func headers(c *model.Copy, from, to int64) iter.Seq2[block.Block, error] {
 	return diff.Outline(diff.Exact(c.Content()), from, to)
 }
 
@@ -110,7 +111,7 @@ func (x *pair) holderLed(epoch int32) bool {
 
 // writtenByMs returns when the segment of a batch was last appended to, or 0 if its file time is not credible. The cleaner
 // preserves that time.
-func writtenByMs(c *model.Copy, b *replica.Block) int64 {
+func writtenByMs(c *model.Copy, b *block.Block) int64 {
 	if b.Summary || b.Segment < 0 || b.Segment >= len(c.Log.Segments) {
 		return 0
 	}
@@ -138,7 +139,7 @@ func (w *walk) skipTo(next int64, around *gap) {
 }
 
 // onlyOnWitness handles a batch that the holder lacks.
-func (w *walk) onlyOnWitness(b *replica.Block, around *gap) {
+func (w *walk) onlyOnWitness(b *block.Block, around *gap) {
 	switch {
 	case isOpaque(b):
 		clear(w.open)
@@ -150,15 +151,15 @@ func (w *walk) onlyOnWitness(b *replica.Block, around *gap) {
 }
 
 // isOpaque reports whether a block may hide any record or marker.
-func isOpaque(b *replica.Block) bool { return b.Summary || !b.Whole() }
+func isOpaque(b *block.Block) bool { return b.Summary || !b.Whole() }
 
 // isThinned reports whether the cleaner has removed some or all records of a batch.
-func isThinned(b *replica.Block) bool {
+func isThinned(b *block.Block) bool {
 	return !isOpaque(b) && b.Records >= 0 && int64(b.Records) < b.Next()-b.Base
 }
 
-func (w *walk) batch(c *model.Copy, b *replica.Block, around *gap) error {
-	var twin *replica.Block
+func (w *walk) batch(c *model.Copy, b *block.Block, around *gap) error {
+	var twin *block.Block
 	if other := w.witnessed; other.OK && other.Block.Base <= b.Last {
 		twin = &other.Block
 	}
@@ -223,7 +224,7 @@ func (t *transaction) forgetPending() {
 	t.pendingRecords = 0
 }
 
-func (w *walk) data(b *replica.Block, isOnWitness bool) {
+func (w *walk) data(b *block.Block, isOnWitness bool) {
 	t := w.open[b.ProducerID]
 	if t == nil {
 		t = &transaction{producer: b.ProducerID, epoch: b.ProducerEpoch}
@@ -244,7 +245,7 @@ func (w *walk) data(b *replica.Block, isOnWitness bool) {
 }
 
 // marker ends a producer's transaction with a marker of the copy c.
-func (w *walk) marker(c *model.Copy, b *replica.Block) error {
+func (w *walk) marker(c *model.Copy, b *block.Block) error {
 	t := w.open[b.ProducerID]
 	delete(w.open, b.ProducerID)
 	if t == nil || len(t.ranges) == 0 {
@@ -285,7 +286,7 @@ func (w *walk) endOpen(t *transaction) {
 	w.unmarked = append(w.unmarked, t)
 }
 
-func aborts(c *model.Copy, marker *replica.Block) (bool, error) {
+func aborts(c *model.Copy, marker *block.Block) (bool, error) {
 	for r, err := range diff.Records(c.Content(), []replica.Span{{From: marker.Base, To: marker.Next()}}) {
 		return slices.Equal(lists.Head(r.Key, 4), []byte{0, 0, 0, 0}), err // version 0, type ABORT
 	}

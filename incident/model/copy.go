@@ -10,6 +10,8 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // BrokerRef identifies a broker in results. It also works for a broker whose id is unknown.
@@ -115,7 +117,7 @@ func (c *Copy) Content() diff.Content {
 }
 
 // Blocks yields the batches of Content that have offsets in [from, to).
-func (c *Copy) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
+func (c *Copy) Blocks(from, to int64) iter.Seq2[block.Block, error] {
 	return c.Content().Blocks(from, to)
 }
 
@@ -183,11 +185,11 @@ func SegmentBase(l *replica.Log, offset int64) (base int64) {
 }
 
 // UnreadableKinds are the anomalies that make bytes of a log unreadable, so that any records in them are lost.
-var UnreadableKinds = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole}
+var UnreadableKinds = []anomaly.Kind{anomaly.BadChecksum, check.UnknownMagic, anomaly.JunkBytes, anomaly.ZeroHole}
 
 // HasUnreadableBytes reports whether the copy has an anomaly of one of the UnreadableKinds.
 func HasUnreadableBytes(c *Copy) bool {
-	return slices.ContainsFunc(UnreadableKinds, func(k replica.AnomalyKind) bool { return c.Log.Anomalies.Counts[k] > 0 })
+	return slices.ContainsFunc(UnreadableKinds, func(k anomaly.Kind) bool { return c.Log.Anomalies.Counts[k] > 0 })
 }
 
 // DamagedAt reports whether a single damaged part of the copy covers all offsets in [from, to).
@@ -197,7 +199,7 @@ func DamagedAt(c *Copy, from, to int64) bool {
 	}
 	// An error here only makes the cause of the loss less exact, so it is ignored.
 	anomalies, _ := c.Log.AnomaliesIn(from, to)
-	return slices.ContainsFunc(anomalies, func(a replica.Anomaly) bool {
+	return slices.ContainsFunc(anomalies, func(a anomaly.Anomaly) bool {
 		return slices.Contains(UnreadableKinds, a.Kind) && a.From >= 0 && a.From <= from && to <= a.To
 	})
 }

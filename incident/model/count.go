@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/internal/files/bundle"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -50,7 +51,7 @@ func countOrOffsets(c *Copy, s replica.Span) (n int64, exact bool, err error) {
 		return 0, true, nil
 	}
 	lacksHeaders := c.Log.Lacks(s.From, s.To, bundle.Batches) != nil
-	if lacksHeaders || slices.ContainsFunc(c.Log.Unread, func(u replica.UnreadRange) bool { return u.From < s.To && s.From < u.To }) {
+	if lacksHeaders || slices.ContainsFunc(c.Log.Unread, func(u logdir.UnreadRange) bool { return u.From < s.To && s.From < u.To }) {
 		return s.To - s.From, false, nil
 	}
 	n, err = CountRecords(c, s)

@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // DeletedIn returns the offset below which the records of a copy are proved to be deleted, or 0. They are no loss, and
@@ -55,7 +56,7 @@ func (p *Partition) hasLed(c *Copy, leaderEpoch int32) bool {
 
 // IsCleanedBelowStart reports whether a transaction without a marker is only what the cleaner has left below the log start.
 // The cleaner would not have gone beyond that start if the broker had the transaction open.
-func (p *Partition) IsCleanedBelowStart(c *Copy, t *replica.Transaction) bool {
+func (p *Partition) IsCleanedBelowStart(c *Copy, t *transactions.Transaction) bool {
 	if !t.Gap || t.FromSnapshot {
 		return false
 	}

@@ -15,6 +15,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Epochs compares the leader epochs of all copies of one partition.
@@ -196,9 +197,9 @@ func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 			out.Ranges = append(out.Ranges, EpochRange{Epoch: r.Epoch, From: r.From, To: r.To, InCheckpoint: true, InMetadata: inMetadata(r.Epoch, p.Changes)})
 		}
 	}
-	out.SuspectCount = l.Anomalies.Counts[replica.EpochOutOfLine]
+	out.SuspectCount = l.Anomalies.Counts[anomaly.EpochOutOfLine]
 	for _, a := range l.Anomalies.Kept {
-		if a.Kind == replica.EpochOutOfLine {
+		if a.Kind == anomaly.EpochOutOfLine {
 			out.Suspects = append(out.Suspects, SuspectEpoch{a.From, a.To, a.Got, a.Want})
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // extentsOf describes the segments of a log for broker.PlanCatchup. It leaves out zeros and a partly written batch
@@ -22,13 +23,13 @@ func extentsOf(l *replica.Log, obstacles bool) (e broker.Extents) {
 		}
 		what := ""
 		switch a.Kind {
-		case replica.ZeroTail, replica.TornTail:
+		case anomaly.ZeroTail, anomaly.TornTail:
 			e.Segments[a.Segment].Bytes -= min(max(a.Length, 0), e.Segments[a.Segment].Bytes)
-		case replica.BadChecksum:
+		case anomaly.BadChecksum:
 			what = "a batch with a wrong CRC"
-		case replica.JunkBytes:
+		case anomaly.JunkBytes:
 			what = "bytes that are not a batch"
-		case replica.ZeroHole:
+		case anomaly.ZeroHole:
 			what = "zeros between batches"
 		}
 		if obstacles && what != "" {

@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Leadership predicts what would happen if each live replica of a partition became its leader.
@@ -185,7 +186,7 @@ type BrokenTransaction struct {
 	ProducerID    int64
 	ProducerEpoch int16
 	First, Marker int64 // the offsets of the transaction's first record and of its marker in the copy that has the marker
-	State         replica.TransactionState
+	State         transactions.State
 	HeldBy        BrokerRef
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -18,5 +19,5 @@ func TestWhenALogStartIsLost(t *testing.T) {
 		{"A clean stop has left this log without a recovery point", replica + " ; clean ; topic u-0 ; segment 0 ; recovery 0", true},
 		{"After a kill, that line may only be due", replica + " ; topic u-0 ; segment 0 ; recovery 0", false},
 		{"A log with a recovery point starts at its first segment", replica + " ; recovery 9 ; clean", false},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) bool { return p.ExtentOf(p.Copies[0]).IsLineLost })
+	}.Check(t, incident.Options{}, func(p *model.Partition) bool { return p.ExtentOf(p.Copies[0]).IsLineLost })
 }

@@ -76,7 +76,7 @@ func TestWhetherEpochsAgree(t *testing.T) {
 			epochs{WrongFiles: []int32{1}}},
 		{"A file that starts an epoch at another offset is wrong", "replica 1 e0:0..5 e1:5..10 ; epochs 0:0 1:6",
 			epochs{WrongFiles: []int32{1}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (got epochs) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (got epochs) {
 		all := p.Epochs()
 		for _, c := range all.Copies {
 			if !c.Agree {
@@ -104,7 +104,7 @@ func TestWhichAbsentBrokersMayHoldLostRecords(t *testing.T) {
 			[]int32{1}},
 		{"A replica that has rejoined the ISR has truncated them", "create 1,2,4 ; change isr=1,2" + elected + "change isr=4,1",
 			[]int32{2}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) []int32 {
+	}.Check(t, incident.Options{}, func(p *model.Partition) []int32 {
 		for i := range p.Changes {
 			if p.Changes[i].Unclean {
 				return model.AbsentHolders(p, &p.Changes[i])

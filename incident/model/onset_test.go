@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -16,9 +17,9 @@ func TestWithWhichCrashAnIncidentBegins(t *testing.T) {
 	scenario.Rules[int]{
 		{"The only broker in sync crashes again", first + second, 0},
 		{"All replicas were in sync between the crashes", first + "start 2\nchange isr=1,2\nstop 2\nchange isr=1\n" + second, 1},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) int {
-		var onset incident.Onset
+	}.Check(t, incident.Options{}, func(p *model.Partition) int {
+		var onset model.Onset
 		onset.Add(p)
-		return slices.IndexFunc(p.Crashes, func(c incident.Crash) bool { return c.FirstMs() == int64(onset) })
+		return slices.IndexFunc(p.Crashes, func(c model.Crash) bool { return c.FirstMs() == int64(onset) })
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // PastOf says which offsets a copy once had and has no more. It reads no file, and is zero for a copy that could not be read.
@@ -204,8 +205,8 @@ func removedAfter(c *Copy, x extent.Extent, segment int, orphans []*logdir.Segme
 // endsBy reports whether a segment is known to have no batch from an offset on.
 func endsBy(l *replica.Log, segment int, offset int64) bool {
 	isAfterAll := len(l.Lineage) > 0 && lists.Last(l.Lineage).To <= offset
-	return isAfterAll || l.Segments[segment].Log.Size == 0 || l.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.SegmentGap && a.From <= offset && offset < a.To
+	return isAfterAll || l.Segments[segment].Log.Size == 0 || l.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.SegmentGap && a.From <= offset && offset < a.To
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/serverlog"
 )
 
@@ -30,9 +31,9 @@ func (in *Inputs) PowerCutSign(p *Partition, c *Copy) *PowerCutSign {
 		switch {
 		case isUnflushed(in, p, l, a):
 			return &PowerCutSign{file.Path, "ends in zeros, as a power cut leaves them in place of records that were not flushed"}
-		case a.Kind == replica.IndexStale && c.End == EndFinal && !p.mayHaveTruncated(c):
+		case a.Kind == anomaly.IndexStale && c.End == EndFinal && !p.mayHaveTruncated(c):
 			return &PowerCutSign{file.Path, "has an index with entries beyond the end of its log, and Kafka writes those after their records"}
-		case a.Kind == replica.TornTail && !c.Hot() && !in.foundDiskFull(p.Cluster, c.Broker.ID):
+		case a.Kind == anomaly.TornTail && !c.Hot() && !in.foundDiskFull(p.Cluster, c.Broker.ID):
 			return &PowerCutSign{file.Path, "ends in a part of a batch; a power cut does that, but a kill rarely does"}
 		}
 	}
@@ -42,11 +43,11 @@ func (in *Inputs) PowerCutSign(p *Partition, c *Copy) *PowerCutSign {
 // EndsInUnflushedZeros reports whether the last segment of a log has zeros in place of its newest records. The copy of a running
 // broker never has those.
 func EndsInUnflushedZeros(in *Inputs, p *Partition, l *replica.Log) bool {
-	return slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool { return isUnflushed(in, p, l, a) })
+	return slices.ContainsFunc(l.Anomalies.Kept, func(a anomaly.Anomaly) bool { return isUnflushed(in, p, l, a) })
 }
 
-func isUnflushed(in *Inputs, p *Partition, l *replica.Log, a replica.Anomaly) bool {
-	isAtEnd := a.Kind == replica.ZeroTail && a.Segment >= 0 && a.Segment == len(l.Segments)-1
+func isUnflushed(in *Inputs, p *Partition, l *replica.Log, a anomaly.Anomaly) bool {
+	isAtEnd := a.Kind == anomaly.ZeroTail && a.Segment >= 0 && a.Segment == len(l.Segments)-1
 	return isAtEnd && !in.Preallocates(p) && !p.isSegmentSize(cmp.Or(a.File, l.Segments[a.Segment].Log).Size)
 }
 

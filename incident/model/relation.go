@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Continues reports whether long is longer than short, and no leader epoch shows that they diverge.
@@ -53,5 +54,5 @@ func isCollectedIntact(l *replica.Log) bool {
 	if !l.FromBundle() || l.Lacks(l.LogStartOffset, l.LogEndOffset, bundle.Records) != nil {
 		return false
 	}
-	return !slices.ContainsFunc(l.Damage(true), func(a replica.Anomaly) bool { return a.From < min(a.To, l.LogEndOffset) })
+	return !slices.ContainsFunc(l.Damage(true), func(a anomaly.Anomaly) bool { return a.From < min(a.To, l.LogEndOffset) })
 }

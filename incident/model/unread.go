@@ -1,9 +1,6 @@
 package model
 
-import (
-	"kafsck/logdir"
-	"kafsck/replica"
-)
+import "kafsck/logdir"
 
 // UnreadDir lists the bytes of a directory that were not checked.
 type UnreadDir struct {
@@ -11,5 +8,5 @@ type UnreadDir struct {
 	Dir    *logdir.Partition
 	// Unread is empty for a bundle, because collect has checked every byte on the node. The entry for a snapshot
 	// has Segment -1.
-	Unread []replica.UnreadRange
+	Unread []logdir.UnreadRange
 }

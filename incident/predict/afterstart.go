@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // addCut adds to the totals what a start removes from one segment, from a byte position on.
@@ -35,11 +36,11 @@ func addCut(t *model.CutTotals, c *model.Copy, segment int, x broker.Action, pos
 			continue
 		}
 		switch a.Kind {
-		case replica.ZeroTail:
+		case anomaly.ZeroTail:
 			t.Zeros += a.Length
-		case replica.TornTail:
+		case anomaly.TornTail:
 			t.Torn += a.Length
-		case replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole:
+		case anomaly.BadChecksum, check.UnknownMagic, anomaly.JunkBytes, anomaly.ZeroHole:
 			if a.From >= 0 && a.To > a.From && a.To-a.From < math.MaxInt32 {
 				t.Damaged += a.To - a.From
 			}

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // clipped is a log without the offsets from end on, which its broker's start truncates.
@@ -44,8 +45,8 @@ func (c *clipped) Differing(o diff.Content) []replica.Span {
 }
 
 // Blocks implements diff.Content.
-func (c *clipped) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
-	return func(yield func(replica.Block, error) bool) {
+func (c *clipped) Blocks(from, to int64) iter.Seq2[block.Block, error] {
+	return func(yield func(block.Block, error) bool) {
 		if from >= c.end {
 			return
 		}

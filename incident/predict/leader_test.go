@@ -25,7 +25,7 @@ const leaderless = `
 	stop 1 ; leader none
 `
 
-func candidate(p *incident.Partition, id int32) *model.Candidacy {
+func candidate(p *model.Partition, id int32) *model.Candidacy {
 	for i := range p.Leadership.Candidates {
 		if c := &p.Leadership.Candidates[i]; c.Copy.Broker.ID == id {
 			return c
@@ -94,7 +94,7 @@ func TestWhichReplicaShouldLead(t *testing.T) {
 			replica 1 e0:0..10 ; file leader-epoch-checkpoint text=junk
 			replica 2 e0:0..6`,
 			choice{brokers(2, 1), 1, model.Unclean, false}},
-	}.Check(t, leaderOptions, func(p *incident.Partition) choice {
+	}.Check(t, leaderOptions, func(p *model.Partition) choice {
 		l := p.Leadership
 		c := choice{nil, l.Best, l.Election(), l.Safe()}
 		for _, x := range l.Candidates {
@@ -147,7 +147,7 @@ func TestWhatElectingBroker2Costs(t *testing.T) {
 			cost{Maybe: 5}},
 		{"Groups that stopped at the divergence or read this replica's records are not", diverged + "commit early 5 0 ; commit new 9 1",
 			cost{Maybe: 5}},
-	}.Check(t, leaderOptions, func(p *incident.Partition) cost {
+	}.Check(t, leaderOptions, func(p *model.Partition) cost {
 		x := candidate(p, 2)
 		c := cost{Committed: x.Lost[commitment.Yes], Maybe: x.Lost[commitment.Unknown], Holes: x.Holes}
 		for _, b := range x.Broken {
@@ -204,7 +204,7 @@ func TestWhatBroker1DoesUnderBroker2(t *testing.T) {
 			replica 1 e0:0..10 ; clean
 			replica 2 e0:0..10 ; epochs 0:0 1:6 ; clean`,
 			fate{TruncatesTo: 6, ThrownAway: 4, Again: 4}},
-	}.Check(t, leaderOptions, func(p *incident.Partition) fate {
+	}.Check(t, leaderOptions, func(p *model.Partition) fate {
 		x := candidate(p, 2).Followers[0]
 		f := fate{x.To, x.ThrownAway, x.Again, x.BelowHighWatermark, x.Rebuild, nil}
 		for _, k := range x.Kept {
@@ -227,7 +227,7 @@ func TestTheEpochAndTheBytesAfterAnElection(t *testing.T) {
 			election{1, 7}},
 		{"An unclean one adds two, because the leader has to be stopped first", "create 0,1,2 ; change isr=0 ; " + shortFollower,
 			election{2, 7}},
-	}.Check(t, leaderOptions, func(p *incident.Partition) election {
+	}.Check(t, leaderOptions, func(p *model.Partition) election {
 		c := candidate(p, 2)
 		batchBytes := c.Copy.Log.Bytes / c.Copy.Log.LogEndOffset
 		return election{c.Epoch, c.FetchBytes() / batchBytes}
@@ -290,7 +290,7 @@ func TestHowTheBestReplicaBecomesLeader(t *testing.T) {
 			replica 1 e0:0..10 ; hw 10
 			replica 2 e0:0..6`,
 			course{Hold: brokers(2), Starts: brokers(1, 2)}},
-	}.Check(t, leaderOptions, func(p *incident.Partition) course {
+	}.Check(t, leaderOptions, func(p *model.Partition) course {
 		var plans predict.Plans
 		if plans.Add(p); len(plans) == 0 {
 			return course{}
@@ -340,7 +340,7 @@ func TestWhenARepairOfTheEpochsMatters(t *testing.T) {
 		{"A correct checkpoint needs no repair", follower + "replica 2 e0:0..5 e1:5..12" + trusted, []int64{5}},
 		{"A checkpoint that lacks the new epoch hides the divergence", follower + "replica 2 e0:0..5 e1:5..12 ; epochs 0:0" + trusted, []int64{10, 5}},
 		{"A wrong entry that the follower does not ask about changes nothing", follower + "replica 2 e0:0..5 e1:5..8 e2:8..12 ; epochs 0:0 1:5" + trusted, []int64{5}},
-	}.Check(t, incident.Options{Leadership: &model.LeaderOptions{Version: broker.Latest, Regenerate: rebuild}}, func(p *incident.Partition) []int64 {
+	}.Check(t, incident.Options{Leadership: &model.LeaderOptions{Version: broker.Latest, Regenerate: rebuild}}, func(p *model.Partition) []int64 {
 		f := candidate(p, 2).Followers[0]
 		if f.Otherwise == nil {
 			return []int64{f.To}

@@ -8,7 +8,6 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
-	"kafsck/replica"
 )
 
 // Every node has the metadata of the whole cluster, so reading all copies takes time in proportion to
@@ -20,8 +19,8 @@ const tailBytes = 64 << 10
 
 // digested is what is known about a copy of the metadata log without reading all of it.
 type digested struct {
-	digests []kraft.Digest        // in order; empty if the copy has to be read
-	unread  []replica.UnreadRange // the ranges that stay unchecked if the copy is not read
+	digests []kraft.Digest       // in order; empty if the copy has to be read
+	unread  []logdir.UnreadRange // the ranges that stay unchecked if the copy is not read
 }
 
 // digestsOf returns the digest that collect stored, or in a quick run those of the ends of the segments.
@@ -72,14 +71,14 @@ func probe(dir *logdir.Partition, probeBytes int64) (out digested) {
 			return digested{}
 		}
 		if start > 0 {
-			out.unread = append(out.unread, replica.UnreadRange{Segment: i, File: f.Name, Length: start, From: base, To: d.From, Epoch: -1})
+			out.unread = append(out.unread, logdir.UnreadRange{Segment: i, File: f.Name, Length: start, From: base, To: d.From, Epoch: -1})
 		}
 		out.digests, next = append(out.digests, d), d.To
 	}
 	lists.SortBy(in.Snapshots, func(a kraft.File) string { return a.Name })
 	for i, f := range in.Snapshots {
 		if i < len(in.Snapshots)-1 {
-			out.unread = append(out.unread, replica.UnreadRange{Segment: -1, File: f.Name, Length: f.Size, Epoch: -1})
+			out.unread = append(out.unread, logdir.UnreadRange{Segment: -1, File: f.Name, Length: f.Size, Epoch: -1})
 		} else if damage, err := kraft.VerifySnapshot(f); err != nil || len(damage) > 0 {
 			return digested{}
 		}

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
@@ -113,9 +114,9 @@ func withoutFiles(src replica.Source, left map[*logdir.File]bool) replica.Source
 
 // dropMissingFileAnomalies keeps files that exist but could not be read from being reported as missing.
 func dropMissingFileAnomalies(l *replica.Log, left map[*logdir.File]bool) {
-	kinds := map[replica.AnomalyKind]logdir.Kind{
-		replica.IndexMissing: logdir.KindIndex, replica.TimeIndexMissing: logdir.KindTimeIndex,
-		replica.TxnIndexMismatch: logdir.KindTxnIndex, replica.TxnIndexBehind: logdir.KindTxnIndex,
+	kinds := map[anomaly.Kind]logdir.Kind{
+		anomaly.IndexMissing: logdir.KindIndex, anomaly.TimeIndexMissing: logdir.KindTimeIndex,
+		anomaly.TxnIndexMismatch: logdir.KindTxnIndex, anomaly.TxnIndexBehind: logdir.KindTxnIndex,
 	}
 	type place struct {
 		base int64
@@ -130,7 +131,7 @@ func dropMissingFileAnomalies(l *replica.Log, left map[*logdir.File]bool) {
 	if len(there) == 0 {
 		return
 	}
-	l.Anomalies.Kept = slices.DeleteFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
+	l.Anomalies.Kept = slices.DeleteFunc(l.Anomalies.Kept, func(a anomaly.Anomaly) bool {
 		kind, ok := kinds[a.Kind]
 		if !ok || !there[place{l.Segments[a.Segment].BaseOffset, kind}] {
 			return false

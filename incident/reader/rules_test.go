@@ -33,7 +33,7 @@ func TestWhichCopiesAPartitionHas(t *testing.T) {
 			[]copied{{1, replica.Live, 5, false}, {1, replica.Live, 8, true}}},
 		{"A directory with another topic id is another partition", "replica 1 e0:0..5 ; broker 2 ; topic t-0 id=zF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch",
 			[]copied{{1, replica.Live, 5, false}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []copied) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (list []copied) {
 		for _, c := range p.Copies {
 			list = append(list, copied{c.Broker.ID, c.State, c.Log.LogEndOffset, c.Extra})
 		}
@@ -50,5 +50,5 @@ func TestWhetherATopicIsOutOfService(t *testing.T) {
 		{"So is one whose topic is live on another broker", deleted + " ; replica 2 e0:0..5", ""},
 		{"Without either, a deletion looks like a move", deleted, model.RemovedOrMoved},
 		{"A topic with only -stray directories was set aside", stray, model.RemovedAsStray},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) model.Removal { return p.Removal })
+	}.Check(t, incident.Options{}, func(p *model.Partition) model.Removal { return p.Removal })
 }

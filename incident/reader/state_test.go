@@ -11,6 +11,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/history"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
 	"kafsck/internal/admin/clusterstate"
@@ -64,7 +65,7 @@ type lossFacts struct {
 	Evidence                          []any
 }
 
-func lossesOf(p *incident.Partition) (list []lossFacts) {
+func lossesOf(p *model.Partition) (list []lossFacts) {
 	for _, l := range p.Losses {
 		facts := lossFacts{From: *l.From, To: *l.To, Records: *l.Records, ElectionOffset: l.Election.Offset, Cause: l.Cause, Committed: l.Committed}
 		for _, e := range l.Evidence {
@@ -110,7 +111,7 @@ func TestAnotherSourceGivesTheSameLosses(t *testing.T) {
 	if !cited || loss.Election.Numbering.Unit != "zxid" {
 		t.Errorf("the source is not cited in its own words: %+v, %+v", loss.Evidence, loss.Election)
 	}
-	h := inc.Histories(incident.HistoryOptions{})[0]
+	h := inc.Histories(history.HistoryOptions{})[0]
 	if len(h.Partitions) != 1 || len(h.Partitions[0].Unclean) != 1 || h.Reach.To != 215 {
 		t.Errorf("the history lacks the unclean election: %+v", h)
 	}

@@ -43,7 +43,7 @@ func TestWhatALogShowsByItself(t *testing.T) {
 		{"One within the log, in the same epoch, is from the cleaner",
 			follower + "replica 1 e0:0..12 ; hw 12 ; segment 8 suffix=.deleted ; records e0:8..10", "not listed"},
 		{"An intact compacted log must not stay away for long", "create 2,1 cleanup.policy=compact\n" + intact, "keeps-tombstones"},
-	}.Check(t, withFiles, func(p *incident.Partition) string {
+	}.Check(t, withFiles, func(p *model.Partition) string {
 		if len(p.OwnLogs) == 0 {
 			return "not listed"
 		}
@@ -78,7 +78,7 @@ func TestWhenOnlyTheOtherReplicasMakeAStartSafe(t *testing.T) {
 		{"Nobody has more than the only replica", only + short, false},
 		{"An unclean election may have left the last copies here", leader + "change isr=1\nfence 1 ; leader 2 isr=2\n" + intact, true},
 		{"Not once the replica has rejoined", leader + "change isr=1\nfence 1 ; leader 2 isr=2\nunfence 1 ; change isr=1,2\nreplica 1 e0:0..3 e1:3..5 ; hw 5", false},
-	}.Check(t, withFiles, func(p *incident.Partition) bool { return len(p.OwnLogs) > 0 && p.OwnLogs[0].NeedsComparison })
+	}.Check(t, withFiles, func(p *model.Partition) bool { return len(p.OwnLogs) > 0 && p.OwnLogs[0].NeedsComparison })
 }
 
 func TestWhatTheMembersSay(t *testing.T) {
@@ -92,7 +92,7 @@ func TestWhatTheMembersSay(t *testing.T) {
 		{"Outside the ISR, it cannot be elected", follower + "change isr=2\n" + short, members{model.HasInSyncPeer, false, true}},
 		{"In the ELR, it can", "create 2,1 elr min.insync.replicas=2\nchange isr=2 elr=1\n" + short, members{model.HasInSyncPeer, true, false}},
 		{"It is the last in sync", "create 1,2 min.insync.replicas=1\nchange isr=1\n" + short, members{model.LastInSync, true, false}},
-	}.Check(t, withFiles, func(p *incident.Partition) members {
+	}.Check(t, withFiles, func(p *model.Partition) members {
 		x := p.OwnLogs[0]
 		return members{x.Standing, x.RefusesAcks, x.IsUnelectable}
 	})
@@ -105,7 +105,7 @@ func TestWhatIsLeftToAnUnreadReplica(t *testing.T) {
 		{"It has once that replica is dead", leader + short + "\n--dead 2", true},
 		{"Or if that is short too", leader + short + "\nreplica 2 e0:0..5 ; hw 8", true},
 		{"The only replica has", only + short, true},
-	}.Check(t, withFiles, func(p *incident.Partition) bool { return model.AnyCounts(p.Losses) })
+	}.Check(t, withFiles, func(p *model.Partition) bool { return model.AnyCounts(p.Losses) })
 }
 
 func TestWhoHasHandedOver(t *testing.T) {
@@ -119,5 +119,5 @@ func TestWhoHasHandedOver(t *testing.T) {
 		{"Not without its marker", clean + tail + successor, nil},
 		{"Nor after an unclean election", last + "stop 1 ; leader 2 isr=2\n" + tail + " ; clean" + successor, nil},
 		{"Nor without a tail", clean + intact + " ; clean" + successor, nil},
-	}.Check(t, withFiles, func(p *incident.Partition) []int32 { return scenario.IDs(p.HandedOver) })
+	}.Check(t, withFiles, func(p *model.Partition) []int32 { return scenario.IDs(p.HandedOver) })
 }

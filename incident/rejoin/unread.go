@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/extent"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // DeferToUnread turns what a short or damaged log lacks from a loss into damage, while an in-sync replica is neither read nor
@@ -73,8 +74,8 @@ func isHeldElsewhere(p *model.Partition, l *model.Loss) bool {
 
 // producerBreaks are the anomalies of an intact batch that does not continue its producer's previous one. A truncation leaves
 // them exactly at the lost offsets.
-var producerBreaks = []replica.AnomalyKind{replica.FirstSequence, replica.SequenceGap, replica.SequenceRepeat,
-	replica.ProducerEpochBack, replica.CoordinatorEpochBack}
+var producerBreaks = []anomaly.Kind{anomaly.FirstSequence, anomaly.SequenceGap, anomaly.SequenceRepeat,
+	anomaly.ProducerEpochBack, anomaly.CoordinatorEpochBack}
 
 // isOwnFault reports whether a loss is only that a log ends too early, or is damaged.
 func isOwnFault(p *model.Partition, c *model.Copy, l *model.Loss) bool {
@@ -83,7 +84,7 @@ func isOwnFault(p *model.Partition, c *model.Copy, l *model.Loss) bool {
 	}
 	// If the log looks intact, an earlier start has made its end the partition's.
 	isShort := *l.From >= c.Log.LogEndOffset && l.Election == nil && c.AtStart != model.FindsIntact
-	isInHole := slices.ContainsFunc(c.Log.Damage(false), func(a replica.Anomaly) bool {
+	isInHole := slices.ContainsFunc(c.Log.Damage(false), func(a anomaly.Anomaly) bool {
 		coversLoss := a.From <= *l.From && l.To != nil && *l.To <= a.To
 		return coversLoss && !slices.Contains(producerBreaks, a.Kind)
 	})

@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // maxDecisions is how many of a producer's newest decisions are kept. Only a decision after the producer's last marker
@@ -68,7 +68,7 @@ func (w *Coordinator) TransactionalID(producer int64) string {
 // Decided finds a decision to commit or abort whose marker the partition lacks. Such a decision names the partition,
 // and is later than the producer's last marker there. With transaction.version 2 it has the next producer epoch
 // (KIP-890).
-func (w *Coordinator) Decided(x *replica.Transaction, p *model.Partition) (internaltopic.Transaction, bool) {
+func (w *Coordinator) Decided(x *transactions.Transaction, p *model.Partition) (internaltopic.Transaction, bool) {
 	s := w.producers[x.ProducerID]
 	if s == nil {
 		return internaltopic.Transaction{}, false

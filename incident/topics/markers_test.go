@@ -30,7 +30,7 @@ func TestAMarkerIsNoSkippedRecord(t *testing.T) {
 		{"A marker leaves no such doubt", history("wait", marker), topics.NoSkip},
 	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) topics.Skip {
 		p := scenario.Partition(t, inc)
-		views := inc.Groups(t.Context()).Views(incident.GroupFilter{OffsetsPartition: -1})
+		views := inc.Groups(t.Context()).Views(topics.GroupFilter{OffsetsPartition: -1})
 		views.Meet(p)
 		return slices.Collect(views[0].Positions())[0].Meeting.Skip
 	})

@@ -9,6 +9,7 @@ import (
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // afterUncleanElection has the offsets 10–199. Epoch 0 was truncated at 100 by the election of epoch 1, at the time 5000.
@@ -122,7 +123,7 @@ func TestDecisionThatLacksItsMarker(t *testing.T) {
 	} {
 		decision := internaltopic.Transaction{ProducerEpoch: c.epoch, UpdateMs: c.ms, Partitions: []internaltopic.TopicPartitions{{Topic: "t", Partitions: []int32{c.partition}}}}
 		w := &Coordinator{producers: map[int64]*producerStates{7: {decisions: []internaltopic.Transaction{decision}}}}
-		if _, applies := w.Decided(&replica.Transaction{ProducerID: 7, ProducerEpoch: 5, BeforeMs: 1000}, &model.Partition{Topic: "t"}); applies != c.applies {
+		if _, applies := w.Decided(&transactions.Transaction{ProducerID: 7, ProducerEpoch: 5, BeforeMs: 1000}, &model.Partition{Topic: "t"}); applies != c.applies {
 			t.Errorf("%s: %v", c.name, applies)
 		}
 	}

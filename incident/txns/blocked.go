@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // stalledMs is far longer than a coordinator takes to write markers to partitions whose replicas are all in sync.
@@ -134,7 +134,7 @@ func compareEpochs(ctx context.Context, p *model.Partition, ids map[producerOf]*
 			break // the partition's own verdict reports the failed read
 		}
 		c := ids[producerOf{p.Cluster, t.ProducerID}]
-		isOpen := t.State == replica.TransactionOpen
+		isOpen := t.State == transactions.Open
 		epoch, ms := t.MarkerEpoch, t.MarkerMs
 		if isOpen {
 			epoch, ms = t.ProducerEpoch, t.LastMs

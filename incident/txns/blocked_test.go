@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // The partition has producer epoch 5, and the coordinator goes back to epoch 2 ten seconds later.
@@ -39,7 +39,7 @@ func TestWhatRefutesABlockedProducer(t *testing.T) {
 		if got := txns.IsBlockedBy(t.Context(), p, state, logtest.T0+11_000, c.hasCommitted); got != c.blocked {
 			t.Errorf("after %s: blocked is %v", name, got)
 		}
-		if p.Copies[0].Log.Anomalies.Counts[replica.ProducerEpochBack] > 0 {
+		if p.Copies[0].Log.Anomalies.Counts[anomaly.ProducerEpochBack] > 0 {
 			t.Errorf("after %s: the lower epoch is reported, although the producer may have expired", name)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Evidence collects the coordinators' states and the markers, from which Outcome judges a transaction that lacks its
@@ -38,7 +38,7 @@ type history struct {
 
 // Located is a transaction as one log shows it.
 type Located struct {
-	replica.Transaction
+	transactions.Transaction
 	cluster *model.Cluster
 	place
 	// interrupted means that the log may have lost a marker after the first record. What it shows as one transaction can
@@ -47,7 +47,7 @@ type Located struct {
 }
 
 // Locate describes a transaction of the copy c.
-func Locate(p *model.Partition, c *model.Copy, t replica.Transaction) Located {
+func Locate(p *model.Partition, c *model.Copy, t transactions.Transaction) Located {
 	last := max(t.Last, t.Marker)
 	crashed := slices.ContainsFunc(p.Crashes, func(x model.Crash) bool {
 		return !x.Pending && x.End != nil && t.First < *x.End && *x.End <= last
@@ -180,7 +180,7 @@ func (e *Evidence) AddMarker(m Located) {
 	}
 	h := e.of(m.cluster, m.ProducerID)
 	// A coordinator raises the epoch for an abort in every protocol, but for a commit only in protocol 2.
-	if m.State == replica.TransactionCommitted && m.MarkerEpoch == m.ProducerEpoch+1 && !m.interrupted {
+	if m.State == transactions.Committed && m.MarkerEpoch == m.ProducerEpoch+1 && !m.interrupted {
 		h.bumpsFrom = min(h.bumpsFrom, int(m.ProducerEpoch))
 	}
 	if list, expected := h.markers[m.ProducerEpoch]; expected {

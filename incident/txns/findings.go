@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // HangingTransaction is the finding code for an open transaction that will never end on its own.
@@ -74,7 +75,7 @@ func addUnproved(p *model.Partition, c *model.Copy, x *OpenTransaction) {
 }
 
 func (t *Transactions) anyOpen() bool {
-	return slices.ContainsFunc(t.Copies, func(c CopyTransactions) bool { return len(c.TransactionTally.Open) > 0 })
+	return slices.ContainsFunc(t.Copies, func(c CopyTransactions) bool { return len(c.Tally.Open) > 0 })
 }
 
 func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *OpenTransaction) finding.Finding {
@@ -127,7 +128,7 @@ func closedCleanly(l *replica.Log) bool {
 	if last < 0 || l.Segments[last].Index == nil || l.Segments[last].Index.Size == 0 {
 		return false
 	}
-	return !l.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Segment == last && (a.Kind == replica.IndexNotTrimmed || a.Kind == replica.IndexFullOfZeros || a.Kind == replica.IndexStale)
+	return !l.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Segment == last && (a.Kind == anomaly.IndexNotTrimmed || a.Kind == anomaly.IndexFullOfZeros || a.Kind == anomaly.IndexStale)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // hanging judges the open transactions of a partition.
@@ -51,7 +51,7 @@ func (j *hanging) all(copies []CopyTransactions) {
 }
 
 func (j *hanging) copy(c, ref *CopyTransactions) {
-	for _, t := range c.TransactionTally.Open {
+	for _, t := range c.Tally.Open {
 		x := OpenTransaction{Transaction: t, SinceMs: t.FirstMs, OpenMs: -1}
 		x.TransactionalID = j.coordinator.TransactionalID(t.ProducerID)
 		switch same := ref.holding(&t); {
@@ -79,7 +79,7 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 
 // mayFetchMarker reports whether the marker can have been in an end that this replica has lost or not fetched yet. A
 // transaction that was overdue before the log ended hangs on the other replicas too.
-func (j *hanging) mayFetchMarker(c *model.Copy, t *replica.Transaction) bool {
+func (j *hanging) mayFetchMarker(c *model.Copy, t *transactions.Transaction) bool {
 	isShort := c.Log.EndsBelowHighWatermark()
 	mayHaveLostEnd := !c.Log.Partition.LogDir.CleanShutdown && !c.Log.Partition.LogDir.InUse()
 	lastMs := max(t.LastMs, t.BeforeMs) // a producer can give its records older times
@@ -92,18 +92,18 @@ func (j *hanging) mayFetchMarker(c *model.Copy, t *replica.Transaction) bool {
 }
 
 // mayBeDecided reports whether a transaction that does not hang can have an outcome already.
-func (j *hanging) mayBeDecided(c *model.Copy, t *replica.Transaction) bool {
+func (j *hanging) mayBeDecided(c *model.Copy, t *transactions.Transaction) bool {
 	_, decided := j.coordinator.Decided(t, j.p)
 	return decided || mayHaveLostMarker(j.p, c, t)
 }
 
 // mayIncludeAnother reports whether t goes on in a fork of c that the reference lacks, after a marker may have been lost.
-func (j *hanging) mayIncludeAnother(c, ref *model.Copy, t *replica.Transaction) bool {
+func (j *hanging) mayIncludeAnother(c, ref *model.Copy, t *transactions.Transaction) bool {
 	return c.EpochAt(t.Last) != ref.EpochAt(t.Last) && mayBeCutBetween(j.p, c, t.First, t.Last)
 }
 
 // holding returns the open transaction of c that matches t, a transaction of another copy, or nil.
-func (c *CopyTransactions) holding(t *replica.Transaction) *OpenTransaction {
+func (c *CopyTransactions) holding(t *transactions.Transaction) *OpenTransaction {
 	if c == nil {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // TransactionJudge judges the transactions of partitions. It reads __transaction_state once, and only if a
@@ -49,7 +49,7 @@ func (j *TransactionJudge) Judge(ctx context.Context, p *model.Partition) *Trans
 }
 
 // Outcome returns how a transaction that is open in the copy c has ended, or nil if no input shows that.
-func (j *TransactionJudge) Outcome(ctx context.Context, p *model.Partition, c *model.Copy, t replica.Transaction) *Outcome {
+func (j *TransactionJudge) Outcome(ctx context.Context, p *model.Partition, c *model.Copy, t transactions.Transaction) *Outcome {
 	found, _ := j.lostMarkers(ctx, p, collect(p)).outcome(c, &t)
 	return found
 }
@@ -66,7 +66,7 @@ func collect(p *model.Partition) *Transactions {
 		if c.Log.Txns == nil {
 			continue
 		}
-		x := CopyTransactions{Copy: c, TransactionTally: c.Log.Txns, FirstUnstable: c.Log.FirstUnstableOffset()}
+		x := CopyTransactions{Copy: c, Tally: c.Log.Txns, FirstUnstable: c.Log.FirstUnstableOffset()}
 		x.LastStable, x.Cut = c.Log.LastStableOffset()
 		out.Copies = append(out.Copies, x)
 	}

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // LaterCommits returns a finding for each transaction that has no marker of its own, and whose records the COMMIT of a later
@@ -30,9 +31,9 @@ func (j *TransactionJudge) LaterCommits(ctx context.Context, p *model.Partition)
 			}
 			seen[at] = true
 			switch outcome := j.ownOutcome(ctx, p, c, x); {
-			case x.State == replica.TransactionAborted && outcome == nil:
+			case x.State == transactions.Aborted && outcome == nil:
 				p.Unproved = append(p.Unproved, model.Unproved{ProducerID: x.ProducerID, First: x.First, Last: x.Last, LastEpoch: c.EpochAt(x.Last), Holder: c.Broker, IsHidden: true})
-			case x.State == replica.TransactionAborted:
+			case x.State == transactions.Aborted:
 			case outcome == nil || !outcome.Committed:
 				out = append(out, j.laterCommitFinding(ctx, p, c, &x, outcome))
 			}
@@ -49,9 +50,9 @@ func servingCopies(p *model.Partition) []*model.Copy {
 	return p.ReadableLive()
 }
 
-// carriedOver returns TransactionTally.CarriedOver. Bundles of earlier releases lack that list, so their recent transactions
+// carriedOver returns Tally.CarriedOver. Bundles of earlier releases lack that list, so their recent transactions
 // take its place. Those do not say how many of their records are from the earlier epoch, and Records is then 0.
-func carriedOver(ctx context.Context, l *replica.Log) (parts []replica.Transaction, err error) {
+func carriedOver(ctx context.Context, l *replica.Log) (parts []transactions.Transaction, err error) {
 	if l.Txns == nil {
 		return nil, nil
 	}
@@ -64,7 +65,7 @@ func carriedOver(ctx context.Context, l *replica.Log) (parts []replica.Transacti
 			return nil, err
 		}
 		// With gaps, the cleaner may have removed all records of the earlier epoch.
-		if x.State == replica.TransactionCommitted && x.SpansEpochs() && !x.Gap {
+		if x.State == transactions.Committed && x.SpansEpochs() && !x.Gap {
 			x.Last = max(lastEpochFrom(l, &x)-1, x.First)
 			x.LastMs = x.FirstMs
 			x.ProducerEpoch = x.FirstEpoch
@@ -76,7 +77,7 @@ func carriedOver(ctx context.Context, l *replica.Log) (parts []replica.Transacti
 }
 
 // hasOtherFinding reports whether the marker may be missing only from this copy, for a reason that is reported with its cure.
-func hasOtherFinding(p *model.Partition, c *model.Copy, x *replica.Transaction) bool {
+func hasOtherFinding(p *model.Partition, c *model.Copy, x *transactions.Transaction) bool {
 	wasMissed := slices.ContainsFunc(p.Missed, func(m *model.Missed) bool {
 		return m.Index == c.Index && slices.Contains(m.Transactions, model.MissedTransaction{ProducerID: x.ProducerID, First: x.First})
 	})
@@ -87,8 +88,8 @@ func hasOtherFinding(p *model.Partition, c *model.Copy, x *replica.Transaction) 
 // isOwnAbort reports whether an ABORT that is two producer epochs above the last batch belongs to that transaction. Kafka
 // 4.0.0 writes such a marker after a timeout, or for a new producer (KAFKA-19367). Only an election or a crash between
 // the two could have removed an earlier marker.
-func isOwnAbort(p *model.Partition, c *model.Copy, x *replica.Transaction) bool {
-	isTwoHigher := x.State == replica.TransactionAborted && int(x.MarkerEpoch) == int(x.ProducerEpoch)+2
+func isOwnAbort(p *model.Partition, c *model.Copy, x *transactions.Transaction) bool {
+	isTwoHigher := x.State == transactions.Aborted && int(x.MarkerEpoch) == int(x.ProducerEpoch)+2
 	if !isTwoHigher || p.Cluster.UsesZooKeeper() { // with ZooKeeper, a leader can keep its epoch after a crash
 		return false
 	}
@@ -98,8 +99,8 @@ func isOwnAbort(p *model.Partition, c *model.Copy, x *replica.Transaction) bool 
 }
 
 // ownOutcome returns how the earlier transaction itself has ended, or nil if nothing proves that.
-func (j *TransactionJudge) ownOutcome(ctx context.Context, p *model.Partition, c *model.Copy, x replica.Transaction) *Outcome {
-	x.State = replica.TransactionOpen
+func (j *TransactionJudge) ownOutcome(ctx context.Context, p *model.Partition, c *model.Copy, x transactions.Transaction) *Outcome {
+	x.State = transactions.Open
 	x.Marker = -1
 	x.MarkerEpoch = -1
 	x.MarkerMs = -1
@@ -110,7 +111,7 @@ func (j *TransactionJudge) ownOutcome(ctx context.Context, p *model.Partition, c
 	return found
 }
 
-func (j *TransactionJudge) laterCommitFinding(ctx context.Context, p *model.Partition, c *model.Copy, x *replica.Transaction, aborted *Outcome) finding.Finding {
+func (j *TransactionJudge) laterCommitFinding(ctx context.Context, p *model.Partition, c *model.Copy, x *transactions.Transaction, aborted *Outcome) finding.Finding {
 	from := max(x.First, c.Log.LogStartOffset)
 	offsets := words.Offsets(from, x.Last+1)
 	at := finding.Location{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, File: c.Dir, Position: -1, Length: -1, From: from, To: x.Last + 1, Epoch: -1}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/internal/testing/scenario"
@@ -58,5 +59,5 @@ func TestAbortsOfALaterTransaction(t *testing.T) {
 		{"So is one that Kafka 4.0.0 writes two epochs higher", records + "marker abort pid=7 pepoch=3", false},
 		{"An election before it may have removed another marker", records + "leader 1\nmarker abort pid=7 pepoch=3 epoch=1", true},
 		{"No release adds three", records + "marker abort pid=7 pepoch=4", true},
-	}.Check(t, incident.Options{Transactions: true}, func(p *incident.Partition) bool { return len(p.Unproved) > 0 })
+	}.Check(t, incident.Options{Transactions: true}, func(p *model.Partition) bool { return len(p.Unproved) > 0 })
 }

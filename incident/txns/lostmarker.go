@@ -13,6 +13,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // lostMarkers finds out what became of the markers that the copies of a partition lack. It reads only on demand.
@@ -22,13 +23,13 @@ type lostMarkers struct {
 	source *topics.Source
 	p      *model.Partition
 	copies []CopyTransactions
-	ended  map[*model.Copy][]replica.Transaction // caches the results of endedIn
+	ended  map[*model.Copy][]transactions.Transaction // caches the results of endedIn
 	errors []logdir.PathError
 }
 
 // heldMarker is a transaction whose marker was found in another copy.
 type heldMarker struct {
-	replica.Transaction
+	transactions.Transaction
 	in *model.Copy
 	// isOwn means that the copy has all records of the open transaction, and that the marker proves their outcome.
 	isOwn bool
@@ -45,7 +46,7 @@ func (m *heldMarker) isBetterThan(other *heldMarker) bool {
 }
 
 // outcome returns how a transaction of c ended, or nil. held is its own marker, if another copy has that.
-func (o *lostMarkers) outcome(c *model.Copy, x *replica.Transaction) (found *Outcome, held *heldMarker) {
+func (o *lostMarkers) outcome(c *model.Copy, x *transactions.Transaction) (found *Outcome, held *heldMarker) {
 	held = o.marker(c, x)
 	// A marker from after a crash may be that of a coordinator which had lost its decision.
 	original := held != nil && held.isOwn && !Locate(o.p, held.in, held.Transaction).interrupted
@@ -79,14 +80,14 @@ func (o *lostMarkers) settle(c *model.Copy, x *OpenTransaction) {
 		x.SinceMs = found.logged.StartMs
 		x.SinceCoordinator = true
 	}
-	if held != nil && found.Committed == (held.State == replica.TransactionCommitted) {
+	if held != nil && found.Committed == (held.State == transactions.Committed) {
 		x.MarkerTruncated = held.precedes(nextEpoch(c, &x.Transaction))
 		x.MarkerOnReplica = isReplica(held.in) && !x.MarkerTruncated && !o.truncatedSince(held.in, &x.Transaction)
 	}
 }
 
 // mayHaveLostMarker reports whether a crash or an election may have removed the marker of x from c.
-func mayHaveLostMarker(p *model.Partition, c *model.Copy, x *replica.Transaction) bool {
+func mayHaveLostMarker(p *model.Partition, c *model.Copy, x *transactions.Transaction) bool {
 	mayHaveCrashed := len(p.Changes) == 0 && !closedCleanly(c.Log) // only the metadata could show a crash
 	crashed := slices.ContainsFunc(p.Crashes, func(crash model.Crash) bool {
 		return crash.End == nil || c.EpochAt(x.First) < crash.LeaderEpoch || x.First < *crash.End
@@ -97,17 +98,17 @@ func mayHaveLostMarker(p *model.Partition, c *model.Copy, x *replica.Transaction
 func isReplica(c *model.Copy) bool { return c.State == replica.Live && !c.Extra }
 
 // truncatedSince reports whether holder is an outdated copy, whose broker has since lost the marker of x.
-func (o *lostMarkers) truncatedSince(holder *model.Copy, x *replica.Transaction) bool {
+func (o *lostMarkers) truncatedSince(holder *model.Copy, x *transactions.Transaction) bool {
 	return slices.ContainsFunc(o.copies, func(other CopyTransactions) bool { return other.Copy.Broker == holder.Broker && other.lacksEnd(x) })
 }
 
 // lacksEnd reports whether x is open in this copy.
-func (c *CopyTransactions) lacksEnd(x *replica.Transaction) bool {
-	return slices.ContainsFunc(c.TransactionTally.Open, func(t replica.Transaction) bool { return t.ProducerID == x.ProducerID && t.First == x.First })
+func (c *CopyTransactions) lacksEnd(x *transactions.Transaction) bool {
+	return slices.ContainsFunc(c.Tally.Open, func(t transactions.Transaction) bool { return t.ProducerID == x.ProducerID && t.First == x.First })
 }
 
 // nextEpoch returns the first leader epoch of c that began after the last record of x, or -1.
-func nextEpoch(c *model.Copy, x *replica.Transaction) int32 {
+func nextEpoch(c *model.Copy, x *transactions.Transaction) int32 {
 	last := max(x.Last, x.First)
 	if start, ok := model.StartAtOrAfter(c, c.EpochAt(last)+1); ok && start > last {
 		return max(c.EpochAt(start), c.Log.Credible().EpochFor(start))
@@ -131,7 +132,7 @@ func uncleanElection(p *model.Partition, after int32) *kraft.Change {
 }
 
 // removingElection names an election that may have removed the marker of x from c, or returns "".
-func removingElection(p *model.Partition, c *model.Copy, x *replica.Transaction) string {
+func removingElection(p *model.Partition, c *model.Copy, x *transactions.Transaction) string {
 	written := c.EpochAt(max(x.Last, x.First))
 	if change := uncleanElection(p, written); change != nil {
 		return fmt.Sprintf("the unclean election of broker %d (leader epoch %d)", change.Leader, change.LeaderEpoch)
@@ -144,7 +145,7 @@ func removingElection(p *model.Partition, c *model.Copy, x *replica.Transaction)
 }
 
 // truncated reports whether c has lost the marker of x in an election, as opposed to not having it yet.
-func (o *lostMarkers) truncated(c *model.Copy, x *replica.Transaction) bool {
+func (o *lostMarkers) truncated(c *model.Copy, x *transactions.Transaction) bool {
 	next := nextEpoch(c, x)
 	if next < 0 || removingElection(o.p, c, x) == "" {
 		return false
@@ -155,7 +156,7 @@ func (o *lostMarkers) truncated(c *model.Copy, x *replica.Transaction) bool {
 
 // marker finds the marker of x in the other copies, preferring its own, and then a live replica. It returns nil if
 // none has it.
-func (o *lostMarkers) marker(c *model.Copy, x *replica.Transaction) (found *heldMarker) {
+func (o *lostMarkers) marker(c *model.Copy, x *transactions.Transaction) (found *heldMarker) {
 	for other := range lists.Pointers(o.copies) {
 		if other.lacksEnd(x) {
 			continue
@@ -181,17 +182,17 @@ func (o *lostMarkers) marker(c *model.Copy, x *replica.Transaction) (found *held
 }
 
 // endedIn returns the transactions that have ended in c, but are open in another copy.
-func (o *lostMarkers) endedIn(c *model.Copy) []replica.Transaction {
+func (o *lostMarkers) endedIn(c *model.Copy) []transactions.Transaction {
 	if list, read := o.ended[c]; read {
 		return list
 	}
-	open, from := map[int64][]replica.Transaction{}, c.Log.LogEndOffset
+	open, from := map[int64][]transactions.Transaction{}, c.Log.LogEndOffset
 	for _, other := range o.copies {
-		for _, t := range other.TransactionTally.Open {
+		for _, t := range other.Tally.Open {
 			open[t.ProducerID], from = append(open[t.ProducerID], t), min(from, t.First)
 		}
 	}
-	var list []replica.Transaction
+	var list []transactions.Transaction
 	for t, err := range c.Log.TransactionsSince(o.ctx, from) {
 		if err != nil {
 			if o.ctx.Err() == nil {
@@ -199,13 +200,13 @@ func (o *lostMarkers) endedIn(c *model.Copy) []replica.Transaction {
 			}
 			break
 		}
-		ended := t.State == replica.TransactionCommitted || t.State == replica.TransactionAborted
-		if ended && slices.ContainsFunc(open[t.ProducerID], func(x replica.Transaction) bool { return t.First >= 0 && t.First <= x.Last && x.First <= t.Last }) {
+		ended := t.State == transactions.Committed || t.State == transactions.Aborted
+		if ended && slices.ContainsFunc(open[t.ProducerID], func(x transactions.Transaction) bool { return t.First >= 0 && t.First <= x.Last && x.First <= t.Last }) {
 			list = append(list, t)
 		}
 	}
 	if o.ended == nil {
-		o.ended = map[*model.Copy][]replica.Transaction{}
+		o.ended = map[*model.Copy][]transactions.Transaction{}
 	}
 	o.ended[c] = list
 	return list

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // compareMarkers walks the transactions of all live replicas side by side, in the order of their marker offsets. A
@@ -146,13 +147,13 @@ const maxLacks = 1 << 16
 
 // lack is a transaction whose marker is missing from one replica at the offset where another replica has it.
 type lack struct {
-	replica.Transaction
+	transactions.Transaction
 	has *model.Copy
 }
 
 // sameAs reports whether another replica's transaction began with the same records, allowing for
 // compaction. A marker in unreadable bytes is damaged, not missing, and check reports it.
-func (l *lack) sameAs(x *replica.Transaction) bool {
+func (l *lack) sameAs(x *transactions.Transaction) bool {
 	switch {
 	case x.Damaged:
 		return false
@@ -167,8 +168,8 @@ func (l *lack) sameAs(x *replica.Transaction) bool {
 // markerSide is one replica in the walk.
 type markerSide struct {
 	c    *model.Copy
-	pull func() (replica.Transaction, error, bool)
-	replica.Transaction
+	pull func() (transactions.Transaction, error, bool)
+	transactions.Transaction
 	have  bool
 	last  int64 // offset of the previous marker
 	err   error

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // addMissed takes over the missed markers that the comparison of the replicas has found. A transaction that is open
@@ -37,14 +37,14 @@ func (t *Transactions) addMissed(p *model.Partition, idOf func(producer int64) s
 }
 
 // keepsMissed reports whether a filter selects a transaction of m. How it ended is not known, so both outcomes match.
-func (t *Transactions) keepsMissed(m *model.Missed, keep func(state string, x *replica.Transaction, transactionalID string) bool) bool {
+func (t *Transactions) keepsMissed(m *model.Missed, keep func(state string, x *transactions.Transaction, transactionalID string) bool) bool {
 	states := []string{"hanging"}
 	if m.Effect != model.ConsumersStop {
-		states = []string{string(replica.TransactionCommitted), string(replica.TransactionAborted)}
+		states = []string{string(transactions.Committed), string(transactions.Aborted)}
 	}
 	return slices.ContainsFunc(m.Transactions, func(x model.MissedTransaction) bool {
 		return slices.ContainsFunc(states, func(state string) bool {
-			return keep(state, &replica.Transaction{ProducerID: x.ProducerID, First: x.First}, t.missedIDs[x.ProducerID])
+			return keep(state, &transactions.Transaction{ProducerID: x.ProducerID, First: x.First}, t.missedIDs[x.ProducerID])
 		})
 	})
 }

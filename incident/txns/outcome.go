@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/incident/topics"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Outcome is how a transaction ended.
@@ -36,7 +36,7 @@ func (e *Evidence) Outcome(t Located) (found *Outcome) {
 	}
 	for _, m := range h.markers[t.ProducerEpoch] {
 		// The first decision is the one that the producer was told. A coordinator that has lost it makes another.
-		overrules := found == nil || found.Committed != (m.State == replica.TransactionCommitted) && m.MarkerMs < found.TimeMs
+		overrules := found == nil || found.Committed != (m.State == transactions.Committed) && m.MarkerMs < found.TimeMs
 		if overrules && h.belongTogether(&t, logged, &m) {
 			found = markerOutcome(m.place.String(), &m.Transaction)
 		}
@@ -59,8 +59,8 @@ func loggedOutcome(l *topics.LoggedTransaction) *Outcome {
 		Proof: fmt.Sprintf("__transaction_state-%d records it at offset %d", l.Last.Partition, l.Last.Offset)}
 }
 
-func markerOutcome(log string, m *replica.Transaction) *Outcome {
-	return &Outcome{Committed: m.State == replica.TransactionCommitted, MarkerEpoch: m.MarkerEpoch, TimeMs: m.MarkerMs,
+func markerOutcome(log string, m *transactions.Transaction) *Outcome {
+	return &Outcome{Committed: m.State == transactions.Committed, MarkerEpoch: m.MarkerEpoch, TimeMs: m.MarkerMs,
 		Proof: fmt.Sprintf("%s has its marker at offset %d", log, m.Marker)}
 }
 

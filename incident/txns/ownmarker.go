@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // IsOwnMarker reports whether the marker that ends t in the copy c proves the outcome of the record at an offset, which
 // was written under a producer epoch. Kafka applies a producer's next marker to all its open records. If their own
 // marker was lost, that is the marker of a later transaction.
-func IsOwnMarker(p *model.Partition, c *model.Copy, t *replica.Transaction, offset int64, producerEpoch int16) bool {
+func IsOwnMarker(p *model.Partition, c *model.Copy, t *transactions.Transaction, offset int64, producerEpoch int16) bool {
 	// Transaction version 2, and an abort that fences the producer, write the marker under the next epoch.
 	hasEpoch := t.MarkerEpoch == producerEpoch || t.MarkerEpoch == producerEpoch+1
 	return hasEpoch && t.ProducerEpoch == producerEpoch && !mayBeCutBetween(p, c, offset, t.Marker)

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Search gathers the Evidence of an incident when a transaction first needs it.
@@ -67,7 +68,7 @@ func (s *Search) addMarkers(ctx context.Context) {
 			transactional = append(transactional, p)
 		}
 		for _, c := range found.Copies {
-			for _, t := range c.TransactionTally.Open {
+			for _, t := range c.Tally.Open {
 				if mayHaveLostMarker(p, c.Copy, &t) {
 					s.all.Expect(Locate(p, c.Copy, t))
 					times = append(times, markerTimes(&t))
@@ -91,7 +92,7 @@ func (s *Search) addMarkersOf(ctx context.Context, p *model.Partition, c *model.
 		switch {
 		case err != nil:
 			s.errors = append(s.errors, model.FailedRead(c.Dir, err))
-		case t.State == replica.TransactionOpen || t.MarkerMs >= ms.To:
+		case t.State == transactions.Open || t.MarkerMs >= ms.To:
 			return
 		case t.MarkerMs >= ms.From:
 			s.all.AddMarker(Locate(p, c, t))
@@ -100,7 +101,7 @@ func (s *Search) addMarkersOf(ctx context.Context, p *model.Partition, c *model.
 }
 
 // markerTimes returns the times at which the markers of a transaction can have been written.
-func markerTimes(t *replica.Transaction) replica.Span {
+func markerTimes(t *transactions.Transaction) replica.Span {
 	ms := replica.Span{From: max(t.BeforeMs, t.FirstMs) - marginMs, To: math.MaxInt64}
 	if t.AfterMs >= 0 {
 		ms.From = min(ms.From, t.AfterMs-marginMs)

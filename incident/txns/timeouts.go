@@ -8,18 +8,19 @@ import (
 	"kafsck/incident/topics"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // TimedOutTransaction is a transaction with records in a partition, which was aborted after its timeout had passed.
 type TimedOutTransaction struct {
-	replica.Transaction
+	transactions.Transaction
 	topics.Timeout
 }
 
 // TimeoutOf returns the coordinator's account of a finished transaction, if that ran into its timeout.
-func (j *TransactionJudge) TimeoutOf(ctx context.Context, p *model.Partition, t *replica.Transaction) (TimedOutTransaction, bool) {
+func (j *TransactionJudge) TimeoutOf(ctx context.Context, p *model.Partition, t *transactions.Transaction) (TimedOutTransaction, bool) {
 	// The coordinator fences the producer with a higher epoch. A marker without one is the producer's own abort.
-	isFenced := t.State == replica.TransactionAborted && !t.FromIndex && t.MarkerEpoch > t.ProducerEpoch
+	isFenced := t.State == transactions.Aborted && !t.FromIndex && t.MarkerEpoch > t.ProducerEpoch
 	if !isFenced {
 		return TimedOutTransaction{}, false
 	}

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internaltopic"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // The transaction of these tests begins at beginMs, and its markers are written at endMs.
@@ -190,7 +191,7 @@ func TestWhenAPipelineIsInDoubt(t *testing.T) {
 // Each start of a crash loop can leave a file of prestart, and only one of them has the lost records.
 func TestLostTransactionsAreReadFromTheCopyThatHasThem(t *testing.T) {
 	kept := func(dir string) *model.Copy {
-		return &model.Copy{Dir: dir, State: replica.Prestart, Log: &replica.Log{Txns: &replica.TransactionTally{Committed: 1}}}
+		return &model.Copy{Dir: dir, State: replica.Prestart, Log: &replica.Log{Txns: &transactions.Tally{Committed: 1}}}
 	}
 	holder := kept("first")
 	loss := model.Loss{From: new(int64(5)), To: new(int64(9)), Copies: []model.CopyRef{holder.Ref()}}

@@ -12,6 +12,8 @@ import (
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // Tracer follows transactions across partitions, to find what a loss has done to them. It reads nothing
@@ -333,8 +335,8 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 
 // mayBeLaterAbort reports whether a holder may have lost the marker of x too, before it got the ABORT that ends x there.
 // A second crash or election can then take that ABORT from the leader, and leave it in a lost range.
-func (l *tracedLog) mayBeLaterAbort(holder *replica.Log, x *replica.Transaction) bool {
-	isAborted := x.State == replica.TransactionAborted && x.First >= 0
+func (l *tracedLog) mayBeLaterAbort(holder *replica.Log, x *transactions.Transaction) bool {
+	isAborted := x.State == transactions.Aborted && x.First >= 0
 	return isAborted && mayBeCutBetween(l.history, l.holders[holder], x.Last, x.Marker)
 }
 
@@ -350,7 +352,7 @@ func beginAlike(a, b *part) bool {
 }
 
 // firstBatch returns nil if the holder cannot show that batch.
-func (p *part) firstBatch() *replica.Block {
+func (p *part) firstBatch() *block.Block {
 	defer p.holder.Release()
 	for b, err := range p.holder.Blocks(p.from, p.from+1) {
 		if err == nil {
@@ -363,7 +365,7 @@ func (p *part) firstBatch() *replica.Block {
 
 // lastEpochFrom returns the offset of the first batch that x has in its last producer epoch. If the log cannot show its
 // batches, it returns the start of the last one's leader epoch, or else the last offset.
-func lastEpochFrom(l *replica.Log, x *replica.Transaction) int64 {
+func lastEpochFrom(l *replica.Log, x *transactions.Transaction) int64 {
 	defer l.Release()
 	for b, err := range l.Blocks(x.First, x.Last+1) {
 		if err != nil {
@@ -381,7 +383,7 @@ func lastEpochFrom(l *replica.Log, x *replica.Transaction) int64 {
 
 // splitAtCuts returns the parts of what the log shows as one transaction. A cut within it has removed a marker, so
 // the records on either side belong to different transactions, although one later marker decides the outcome of all.
-func (l *tracedLog) splitAtCuts(x *replica.Transaction) (list []*part, err error) {
+func (l *tracedLog) splitAtCuts(x *transactions.Transaction) (list []*part, err error) {
 	rest, counted := l.partOf(l.kept, x), int64(0)
 	for _, c := range l.cuts {
 		offset := c.offset
@@ -401,8 +403,8 @@ func (l *tracedLog) splitAtCuts(x *replica.Transaction) (list []*part, err error
 		} else if x.Last >= offset && x.SpansEpochs() {
 			head.doubtful = true // the producer epoch between two cuts is not known
 		}
-		if x.State != replica.TransactionCommitted {
-			head.hiddenTo, head.abortedLater = head.to, x.State == replica.TransactionAborted
+		if x.State != transactions.Committed {
+			head.hiddenTo, head.abortedLater = head.to, x.State == transactions.Aborted
 		}
 		if head.count(x.State, records-counted); head.from < head.to || len(list) == 0 {
 			list = append(list, &head)
@@ -422,7 +424,7 @@ func (l *tracedLog) splitAtCuts(x *replica.Transaction) (list []*part, err error
 
 // recordsBelow counts the records of a transaction below an offset, and returns the offset after the last of them.
 // A bundle may lack those batches, and the result is then an upper bound.
-func (l *tracedLog) recordsBelow(x *replica.Transaction, offset int64) (records, end int64, err error) {
+func (l *tracedLog) recordsBelow(x *transactions.Transaction, offset int64) (records, end int64, err error) {
 	if l.kept.FromBundle() {
 		return min(x.Records, offset-x.First), offset, nil
 	}
@@ -439,20 +441,20 @@ func (l *tracedLog) recordsBelow(x *replica.Transaction, offset int64) (records,
 	return records, end, nil
 }
 
-func (l *tracedLog) partOf(holder *replica.Log, x *replica.Transaction) *part {
+func (l *tracedLog) partOf(holder *replica.Log, x *transactions.Transaction) *part {
 	p := &part{log: l, holder: holder, producer: x.ProducerID, epoch: x.ProducerEpoch, from: x.First, to: x.Last + 1, markerMs: x.MarkerMs, beforeMs: x.BeforeMs,
-		firstMs: x.FirstMs, lastMs: x.LastMs, committed: x.State == replica.TransactionCommitted, markerEpoch: x.MarkerEpoch, doubtful: x.Doubtful()}
+		firstMs: x.FirstMs, lastMs: x.LastMs, committed: x.State == transactions.Committed, markerEpoch: x.MarkerEpoch, doubtful: x.Doubtful()}
 	if x.First < 0 {
 		p.from, p.to = x.Marker, x.Marker
 	}
 	return p
 }
 
-func (p *part) count(state replica.TransactionState, records int64) {
+func (p *part) count(state transactions.State, records int64) {
 	switch state {
-	case replica.TransactionCommitted:
+	case transactions.Committed:
 		p.visible = records
-	case replica.TransactionOpen:
+	case transactions.Open:
 		p.open = records
 	default:
 		p.aborted = records

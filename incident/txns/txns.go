@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // MaxTransactionTimeout is the default of transaction.max.timeout.ms. No producer may request a longer timeout, so no
@@ -55,7 +56,7 @@ type Transactions struct {
 type CopyTransactions struct {
 	Copy *model.Copy
 	Open []OpenTransaction // open and hanging, by first offset
-	*replica.TransactionTally
+	*transactions.Tally
 	// FirstUnstable is the first offset of the oldest open transaction, or the log end offset if none is open.
 	FirstUnstable int64
 	// LastStable is where a read_committed consumer stops: the lower of FirstUnstable and the high watermark. Cut is
@@ -66,7 +67,7 @@ type CopyTransactions struct {
 
 // OpenTransaction is a transaction without a marker in a copy.
 type OpenTransaction struct {
-	replica.Transaction
+	transactions.Transaction
 	// Hanging is set if nothing known will end the transaction. Basis and Why give the evidence. For a transaction that
 	// is merely open, Why says why it does not count as hanging, as far as that can be determined.
 	Hanging bool
@@ -115,8 +116,8 @@ const (
 
 // MissingMarker is a marker that one live replica has and another lacks.
 type MissingMarker struct {
-	replica.Transaction             // as seen on the replica that has the marker
-	Has, Lacks          *model.Copy // the live replicas
+	transactions.Transaction             // as seen on the replica that has the marker
+	Has, Lacks               *model.Copy // the live replicas
 	// Open is set if the transaction is still open on the replica that lacks the marker. Otherwise EndedAt is the
 	// offset of the producer's later marker there, which ends both this transaction and the next one.
 	Open    bool
@@ -127,8 +128,8 @@ type MissingMarker struct {
 type ContraryMarker struct {
 	Offset int64
 	A, B   *model.Copy
-	OfA    replica.Transaction
-	OfB    replica.Transaction
+	OfA    transactions.Transaction
+	OfB    transactions.Transaction
 }
 
 // maxMissing bounds the missing and the contrary markers that are kept.
@@ -179,7 +180,7 @@ func abortCommand(p *model.Partition, x *OpenTransaction, v broker.Version) []st
 
 // Keep drops the open transactions and missing markers for which keep returns false. The state passed to keep is "open"
 // or "hanging" for an open transaction. For a missing marker, it is the state of the transaction that the marker ended.
-func (t *Transactions) Keep(keep func(state string, x *replica.Transaction, transactionalID string) bool) {
+func (t *Transactions) Keep(keep func(state string, x *transactions.Transaction, transactionalID string) bool) {
 	for c := range lists.Pointers(t.Copies) {
 		c.Open = slices.DeleteFunc(c.Open, func(x OpenTransaction) bool { return !keep(x.StateText(), &x.Transaction, x.TransactionalID) })
 	}

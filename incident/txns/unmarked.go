@@ -7,7 +7,7 @@ import (
 	"kafsck/incident/topics"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/receipt"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // UnmarkedPart describes the records of a committed transaction in a log that has lost their marker. The producer's
@@ -114,10 +114,10 @@ func (t *transaction) undecided(listedSinceMs int64) (names []string) {
 
 // located returns the part as if it were all that its log shows of the producer's transaction.
 func (p *part) located() Located {
-	t := replica.Transaction{ProducerID: p.producer, ProducerEpoch: p.epoch, State: replica.TransactionAborted, MarkerEpoch: p.markerEpoch,
+	t := transactions.Transaction{ProducerID: p.producer, ProducerEpoch: p.epoch, State: transactions.Aborted, MarkerEpoch: p.markerEpoch,
 		First: p.from, BeforeMs: p.beforeMs, FirstMs: p.firstMs, LastMs: p.lastMs, MarkerMs: p.markerMs}
 	if p.committed {
-		t.State = replica.TransactionCommitted
+		t.State = transactions.Committed
 	}
 	// The trace knows a cut only if something shows the lost records.
 	interrupted := p.afterCut || mayBeCutBetween(p.log.history, p.log.holders[p.holder], p.from, p.to-1)

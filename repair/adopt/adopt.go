@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/lists"
@@ -29,14 +30,14 @@ const adoptedEpoch = 0
 type planner struct {
 	*assemble.Planner
 	inc     *incident.Incident
-	cluster *incident.Cluster
+	cluster *model.Cluster
 	opt     reinstate.Options
 }
 
 // topic is one request with the directories that were found for it.
 type topic struct {
 	Request
-	current []*incident.Partition // the partitions among the PATHs that have this topic name
+	current []*model.Partition // the partitions among the PATHs that have this topic name
 	*oldTopic
 	newID     string
 	compacted bool
@@ -98,7 +99,7 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 // brokersRun reports whether a broker with partitions is running, or was when it was copied.
 func (b *planner) brokersRun() bool {
 	return slices.ContainsFunc(b.cluster.Brokers, func(node *logdir.Broker) bool {
-		hot := slices.ContainsFunc(b.inc.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b.cluster.BrokerRefs[node] })
+		hot := slices.ContainsFunc(b.inc.HotCopies, func(h model.HotCopy) bool { return h.Broker == b.cluster.BrokerRefs[node] })
 		return node.HasPartitions() && (hot || slices.ContainsFunc(node.Dirs, (*logdir.LogDir).InUse))
 	})
 }
@@ -137,7 +138,7 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 	return t, exists, nil
 }
 
-func (b *planner) read(inc *incident.Incident, name string, seen func(*incident.Partition)) (list []*incident.Partition, err error) {
+func (b *planner) read(inc *incident.Incident, name string, seen func(*model.Partition)) (list []*model.Partition, err error) {
 	for p := range inc.Logs(b.Ctx, func(topic string, _ int32) bool { return topic == name }) {
 		if err := reinstate.Readable(b.Reader, p); err != nil {
 			return nil, err
@@ -174,14 +175,14 @@ func (b *planner) planTopic(t *topic) error {
 			result.Empty = append(result.Empty, number)
 			continue
 		}
-		intact := lists.Without(copies, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
+		intact := lists.Without(copies, func(c *model.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
 		if len(intact) == 0 {
 			return assemble.Refusef("every old directory of %s-%d is damaged, such as %s. Save its records with kafsck export --deleted, "+
 				"or build an intact directory with kafsck salvage and give that with --with", t.Topic, number, copies[0].Dir)
 		}
 		equal := reinstate.Equals(intact, reinstate.Best(intact))
-		best := slices.MinFunc(equal, func(a, b *incident.Copy) int { return cmp.Compare(a.Log.LogStartOffset, b.Log.LogStartOffset) })
-		equal = slices.DeleteFunc(equal, func(c *incident.Copy) bool { return c.Log.LogStartOffset != best.Log.LogStartOffset })
+		best := slices.MinFunc(equal, func(a, b *model.Copy) int { return cmp.Compare(a.Log.LogStartOffset, b.Log.LogStartOffset) })
+		equal = slices.DeleteFunc(equal, func(c *model.Copy) bool { return c.Log.LogStartOffset != best.Log.LogStartOffset })
 		result.LeftOut = append(result.LeftOut, reinstate.Surpluses(b.Reader, t.found[best], best, copies)...)
 		result.Expiry = reinstate.AddExpiry(b.Reader, result.Expiry, best, config.OnBroker(target.replicas[number][0].dir.Broker.ID), b.opt.Now)
 		result.Records += b.planPartition(t, target.replicas[number], best, equal)
@@ -205,11 +206,11 @@ func (b *planner) planTopic(t *topic) error {
 
 // planPartition gives each new replica the log of best, or the replica's own old copy if the two are equal. It returns
 // the number of records.
-func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, equal []*incident.Copy) (records int64) {
+func (b *planner) planPartition(t *topic, places []place, best *model.Copy, equal []*model.Copy) (records int64) {
 	markers := b.endTransactions(t, best)
 	for _, at := range places {
 		source := best
-		if i := slices.IndexFunc(equal, func(c *incident.Copy) bool { return c.Broker.ID == at.dir.Broker.ID }); i >= 0 {
+		if i := slices.IndexFunc(equal, func(c *model.Copy) bool { return c.Broker.ID == at.dir.Broker.ID }); i >= 0 {
 			source = equal[i]
 		}
 		root := b.ByDir[at.dir.Path]
@@ -239,7 +240,7 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 }
 
 // rootOf returns the root that has the files of an old copy.
-func (b *planner) rootOf(p *incident.Partition, c *incident.Copy) *assemble.Target {
+func (b *planner) rootOf(p *model.Partition, c *model.Copy) *assemble.Target {
 	if p.Cluster == b.cluster {
 		return b.ByDir[c.Dir]
 	}
@@ -248,7 +249,7 @@ func (b *planner) rootOf(p *incident.Partition, c *incident.Copy) *assemble.Targ
 
 // endTransactions decides on the transactions that are open at the end of a log. It returns the markers of those
 // whose outcome is proved.
-func (b *planner) endTransactions(t *topic, c *incident.Copy) []plan.NewBatch {
+func (b *planner) endTransactions(t *topic, c *model.Copy) []plan.NewBatch {
 	if c.Log.Txns == nil || len(c.Log.Txns.Open) == 0 {
 		return nil
 	}

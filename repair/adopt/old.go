@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -17,14 +17,14 @@ import (
 type oldTopic struct {
 	id string
 	// copies has the logs of each partition. found maps each log to the partition that it was read with.
-	copies map[int32][]*incident.Copy
-	found  map[*incident.Copy]*incident.Partition
+	copies map[int32][]*model.Copy
+	found  map[*model.Copy]*model.Partition
 	// known is the topic's entry in state. Both are nil if no cluster state knows the topic.
 	known    *clusterstate.Topic
 	state    *clusterstate.State
 	newestMs int64
 	bytes    int64
-	remote   *incident.Copy // see findRemotePart
+	remote   *model.Copy // see findRemotePart
 	// isCopiedIn is set if somebody has put these logs of another cluster in the place of the new topic's replicas.
 	isCopiedIn bool
 }
@@ -34,7 +34,7 @@ func (o *oldTopic) numbers() []int32 { return lists.SortedKeys(o.copies) }
 
 // oldTopics groups the -delete and -stray directories of partitions by topic id. If earlier is set, the partitions come
 // from an earlier copy, and live directories count too unless they belong to the new topic.
-func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newID string, earlier bool) {
+func oldTopics(into map[string]*oldTopic, partitions []*model.Partition, newID string, earlier bool) {
 	for _, p := range partitions {
 		for _, c := range p.Copies {
 			setAside := c.State == replica.Delete || c.State == replica.Stray || c.State == replica.Live && p.Metadata.Removed // still live if its broker was down during the deletion
@@ -48,10 +48,10 @@ func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newI
 }
 
 // addCopy adds a log to the old topic of its id, and returns that topic.
-func addCopy(into map[string]*oldTopic, p *incident.Partition, c *incident.Copy) *oldTopic {
+func addCopy(into map[string]*oldTopic, p *model.Partition, c *model.Copy) *oldTopic {
 	o := into[p.TopicID]
 	if o == nil {
-		o = &oldTopic{id: p.TopicID, copies: map[int32][]*incident.Copy{}, found: map[*incident.Copy]*incident.Partition{}}
+		o = &oldTopic{id: p.TopicID, copies: map[int32][]*model.Copy{}, found: map[*model.Copy]*model.Partition{}}
 		into[p.TopicID] = o
 	}
 	o.copies[p.Number], o.found[c] = append(o.copies[p.Number], c), p
@@ -64,10 +64,10 @@ func addCopy(into map[string]*oldTopic, p *incident.Partition, c *incident.Copy)
 
 // copiedIn groups the live directories that come from another cluster by topic id. If one with a foreign id shows that,
 // so do all with that id.
-func copiedIn(partitions []*incident.Partition) map[string]*oldTopic {
+func copiedIn(partitions []*model.Partition) map[string]*oldTopic {
 	foreignIDs := map[string]bool{}
 	for _, p := range partitions {
-		if p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return assemble.IsOfOtherCluster(p, c) }) {
+		if p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return assemble.IsOfOtherCluster(p, c) }) {
 			foreignIDs[p.TopicID] = true
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/clusterstate/successor"
 	"kafsck/internal/base/lists"
@@ -56,7 +56,7 @@ func (o *oldTopic) partitionCount() int32 { return o.describe().PartitionCount()
 // mayPredate reports whether the old topic may be older than the cluster's current metadata, in which case its producer
 // ids will be handed out again. A -delete directory rules that out, because a broker makes one only for a topic that it
 // knew.
-func (o *oldTopic) mayPredate(cl *incident.Cluster) bool {
+func (o *oldTopic) mayPredate(cl *model.Cluster) bool {
 	if o.isCopiedIn {
 		return true
 	}
@@ -79,7 +79,7 @@ func (o *oldTopic) compacted() bool {
 
 // brokersOf returns the brokers for a partition of the new topic: those that the metadata gave the old one, or else
 // those with a copy.
-func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int32) {
+func (o *oldTopic) brokersOf(number int32, cl *model.Cluster) (brokers []int32) {
 	if o.known != nil {
 		if last := o.state.Last(o.known.ID, number); last != nil {
 			return last.Replicas
@@ -99,7 +99,7 @@ func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int3
 
 // recreation describes the topic to create. Its replicas go where the old ones were, so that no log has to be
 // copied to another broker.
-func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Cluster) NewTopic {
+func (o *oldTopic) recreation(r *logread.Reader, name string, cl *model.Cluster) NewTopic {
 	t := o.describe().Successor(name)
 	for number := range t.Partitions {
 		var records int64
@@ -121,7 +121,7 @@ func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Clust
 }
 
 // noteOld records whether the old directories among the PATHs of cl are about to be removed.
-func (n *NotReady) noteOld(o *oldTopic, cl *incident.Cluster) {
+func (n *NotReady) noteOld(o *oldTopic, cl *model.Cluster) {
 	for c, p := range o.found {
 		if p.Cluster == cl && c.State != replica.Stray && !o.isCopiedIn {
 			n.Perishable, n.InUse = true, n.InUse || c.Log.Partition.LogDir.InUse()

@@ -3,7 +3,7 @@ package adopt
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
@@ -25,11 +25,11 @@ type newTopic struct {
 type place struct {
 	dir *logdir.LogDir
 	// current is its log. It is nil if the broker has not created the directory yet.
-	current *incident.Copy
+	current *model.Copy
 }
 
 // currentTopic returns the cluster state's entry for the current topic of this name, or nil.
-func currentTopic(cl *incident.Cluster, name string) *kraft.Topic {
+func currentTopic(cl *model.Cluster, name string) *kraft.Topic {
 	if cl.State == nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func currentTopic(cl *incident.Cluster, name string) *kraft.Topic {
 // newID returns the id of the current topic of this name, and whether one exists. partitions must be the partitions
 // with that topic name. A live directory counts even if the cluster state lacks it, because the copy of the state may
 // be older.
-func newID(cl *incident.Cluster, name string, partitions []*incident.Partition) (id string, exists bool) {
+func newID(cl *model.Cluster, name string, partitions []*model.Partition) (id string, exists bool) {
 	t := currentTopic(cl, name)
 	if t != nil && !clusterstate.IsStandIn(t.ID) {
 		return t.ID.String(), true
@@ -54,7 +54,7 @@ func newID(cl *incident.Cluster, name string, partitions []*incident.Partition) 
 }
 
 // findNew locates every replica of the new topic, and refuses if one is missing or has records.
-func findNew(r *logread.Reader, cl *incident.Cluster, old *topic) (*newTopic, error) {
+func findNew(r *logread.Reader, cl *model.Cluster, old *topic) (*newTopic, error) {
 	name := old.Topic
 	id := old.newID
 	t := currentTopic(cl, name)
@@ -99,7 +99,7 @@ func findNew(r *logread.Reader, cl *incident.Cluster, old *topic) (*newTopic, er
 }
 
 // assign sets the replica locations of a partition from its assignment.
-func (n *newTopic) assign(cl *incident.Cluster, name string, number int32, members *kraft.Members) error {
+func (n *newTopic) assign(cl *model.Cluster, name string, number int32, members *kraft.Members) error {
 	var places []place
 	for i, id := range members.Replicas {
 		found := slices.IndexFunc(n.replicas[number], func(p place) bool { return p.dir.Broker.ID == id })
@@ -136,7 +136,7 @@ func assignedDir(b *logdir.Broker, members *kraft.Members, i int) *logdir.LogDir
 
 // hasRecords reports whether a replica holds, or has held, anything but transaction markers. A coordinator sends
 // the markers of the old topic's transactions to the new one.
-func hasRecords(r *logread.Reader, c *incident.Copy) bool {
+func hasRecords(r *logread.Reader, c *model.Copy) bool {
 	for b := range r.Blocks(c.Log, 0, c.Log.LogEndOffset) {
 		if !b.Control() {
 			return true

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // adoptionInFirstEpoch returns a log directory that still has the -delete directories of a topic, and its patch. The
@@ -18,7 +18,7 @@ import (
 func adoptionInFirstEpoch(t *testing.T) (root string, apply func(system) (*Done, error)) {
 	copies, earlier := unpackStage(t, "way-back", "deleted/recreated"), unpackStage(t, "way-back", "deleted/deleted")
 	for _, old := range glob(t, earlier, "broker-*", "orders-*-delete") {
-		log, first := stamped(joinedLog(t, old), repair.Stamp{}), glob(t, old, "*.log")[0]
+		log, first := stamped(joinedLog(t, old), plan.Stamp{}), glob(t, old, "*.log")[0]
 		removeGlob(t, old, "0*") // one segment replaces them, because a file of one block is always copied
 		must(t, os.WriteFile(first, log, 0o644))
 		must(t, os.WriteFile(filepath.Join(old, "leader-epoch-checkpoint"), []byte("0\n1\n0 0\n"), 0o644))

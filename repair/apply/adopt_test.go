@@ -15,7 +15,9 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/adopt"
+	"kafsck/repair/plan"
+	"kafsck/repair/reinstate"
 )
 
 // unpackStage writes one stage of a recording into a new directory.
@@ -41,16 +43,16 @@ func openIncident(t testing.TB, dir string) *incident.Incident {
 	return incident.Open(c, incident.Options{Files: true, Compare: true, Tell: true, Transactions: true})
 }
 
-func reinstateOptions(t testing.TB, earlier string) repair.ReinstateOptions {
-	opt := repair.ReinstateOptions{Now: time.Date(2026, 12, 27, 0, 0, 0, 0, time.UTC)}
+func reinstateOptions(t testing.TB, earlier string) reinstate.Options {
+	opt := reinstate.Options{Now: time.Date(2026, 12, 27, 0, 0, 0, 0, time.UTC)}
 	if earlier != "" {
 		opt.Earlier, opt.EarlierTyped = openIncident(t, earlier), func(shown string) string { return filepath.Join(earlier, shown) }
 	}
 	return opt
 }
 
-func planAdoption(t testing.TB, copies, earlier string) (*repair.Plan, error) {
-	return repair.PlanAdoption(t.Context(), openIncident(t, copies), []repair.AdoptRequest{{Topic: "orders"}}, reinstateOptions(t, earlier))
+func planAdoption(t testing.TB, copies, earlier string) (*plan.Plan, error) {
+	return adopt.Plan(t.Context(), openIncident(t, copies), []adopt.Request{{Topic: "orders"}}, reinstateOptions(t, earlier))
 }
 
 func glob(t testing.TB, parts ...string) []string {
@@ -102,11 +104,11 @@ func TestAdoptedLogs(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, now, earlier string
-		stamp              repair.Stamp
+		stamp              plan.Stamp
 		harm               func(t *testing.T, old string)
 	}{
 		{name: "deleted", now: "deleted/recreated", earlier: "deleted/deleted"},
-		{name: "stray", now: "stray/recreated", stamp: repair.Stamp{AddToProducerID: 1 << 40}},
+		{name: "stray", now: "stray/recreated", stamp: plan.Stamp{AddToProducerID: 1 << 40}},
 		{name: "one copy is missing, one short and one damaged", now: "deleted/recreated", earlier: "deleted/deleted", harm: func(t *testing.T, old string) {
 			removeGlob(t, old, "broker-1", "orders-[01].*")
 			short := glob(t, old, "broker-3", "orders-0.*", "*.log")
@@ -180,7 +182,7 @@ func TestAdoptionEndsOpenTransactions(t *testing.T) {
 	}
 	p, err := planAdoption(t, copies, earlier)
 	must(t, err)
-	if list := p.Adopted.Transactions; len(list) != 1 || list[0].EndedBy != repair.ByPlan {
+	if list := p.Adopted.Transactions; len(list) != 1 || list[0].EndedBy != plan.ByPlan {
 		t.Fatalf("open transactions: %+v", list)
 	}
 	_, err = Run(t.Context(), p, Options{InPlace: true, sys: quick{}})

@@ -11,16 +11,17 @@ import (
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 )
 
 // aTopic begins a partition of a broker in the language of logtest.
 const aTopic = " clusterid=c ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0\n"
 
 // salvagedOne is what a salvage makes of the only partition of a folder.
-func salvagedOne(t *testing.T, dir string) *repair.SalvagedPartition {
+func salvagedOne(t *testing.T, dir string) *plan.SalvagedPartition {
 	t.Helper()
-	p, _ := salvaged(t, dir, repair.SalvageOptions{})
+	p, _ := salvaged(t, dir, salvage.SalvageOptions{})
 	return &p.Salvaged.Partitions[0]
 }
 
@@ -35,7 +36,7 @@ func TestDeletedKey(t *testing.T) {
 		dir := logtest.Dir(t, "broker 1"+aTopic+"batch ; "+harm+" ; batch base=3 ; batch base=5 ; segment 6 ; batch ; epochs 0:0 ; cleaner 6\n"+uncleaned)
 		records := map[bool]int64{false: 5, true: 6}[comesBack]
 		p := plannedFor(t, dir, false)
-		if a := p.Actions[0]; a.Kind != repair.TakeRange || a.Confirm != comesBack || strings.Contains(a.Why, "1 deleted key comes back") != comesBack || *p.Promises[0].Records != records {
+		if a := p.Actions[0]; a.Kind != plan.TakeRange || a.Confirm != comesBack || strings.Contains(a.Why, "1 deleted key comes back") != comesBack || *p.Promises[0].Records != records {
 			t.Errorf("%s: %s, confirm %v, %d records: %s", harm, a.Kind, a.Confirm, *p.Promises[0].Records, a.Why)
 		}
 		line, err := os.ReadFile(filepath.Join(confirmedInto(t, p), "broker-1", "cleaner-offset-checkpoint"))
@@ -113,7 +114,7 @@ func TestLostLogStart(t *testing.T) {
 // TestSalvageForReplicas: no partition is put where the metadata give it to other brokers.
 func TestSalvageForReplicas(t *testing.T) {
 	dir := fixture.Unpack(t, "reassigned-dirs/stage-a")
-	p, _ := salvaged(t, dir, repair.SalvageOptions{})
+	p, _ := salvaged(t, dir, salvage.SalvageOptions{})
 	for _, s := range p.Salvaged.Partitions {
 		if s.Partition == "rd-dropped-0" { // a deleted topic
 			continue
@@ -131,7 +132,7 @@ func TestForkInTheHole(t *testing.T) {
 	for _, harm := range []string{"batch epoch=1 ; damage batch=1 field=payload flip=60", "raw zeros=72"} {
 		p := plannedFor(t, logtest.Dir(t, "broker 1"+aTopic+"batch ; "+harm+" ; batch base=2 epoch=1 ; batch ; epochs 0:0 1:1 ; cleaner 0\n"+
 			"broker 2"+aTopic+"batch ; batch value=xx ; epochs 0:0"), false)
-		if a := p.Actions[0]; a.Kind != repair.Quarantine || len(a.Loses) != 1 || len(a.Loses[0].HeldBy) > 0 {
+		if a := p.Actions[0]; a.Kind != plan.Quarantine || len(a.Loses) != 1 || len(a.Loses[0].HeldBy) > 0 {
 			t.Errorf("%s: %s, loses %+v", harm, a.Kind, a.Loses)
 		}
 	}
@@ -144,7 +145,7 @@ func TestTombstoneInTheHole(t *testing.T) {
 	dir := logtest.Dir(t, "broker 1"+aTopic+"batch ; batch key=gone ; batch ; raw zeros=144 ; "+rest+"broker 2"+aTopic+"batch ; batch base=2 ; batch ; "+rest)
 	p := plannedFor(t, dir, false)
 	for i, a := range p.Actions {
-		if (a.Kind == repair.TakeRange) != (i == 0) || a.Confirm != (i == 0) {
+		if (a.Kind == plan.TakeRange) != (i == 0) || a.Confirm != (i == 0) {
 			t.Errorf("%s on %s, confirm %v", a.Kind, p.Roots[a.Root].Name, a.Confirm)
 		}
 	}
@@ -206,7 +207,7 @@ func TestDamagedDonorsOfACompactedLog(t *testing.T) {
 		must(t, os.CopyFS(dir, os.DirFS(recording)))
 		random.Uint64() // the first draw chose the recording
 		logtest.Harm(t, random, dir, 1+random.IntN(10))
-		p, out := salvaged(t, dir, repair.SalvageOptions{})
+		p, out := salvaged(t, dir, salvage.SalvageOptions{})
 		if batches == 0 { // a case for repair
 			out = filepath.Join(confirmedInto(t, plannedFor(t, dir, false)), "b2")
 		} else if got := p.Salvaged.Partitions[0].Batches; got != batches {

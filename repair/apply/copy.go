@@ -9,25 +9,25 @@ import (
 	"syscall"
 	"time"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // stays reports whether a repair in place leaves the file as it is.
 func (x *run) stays(t *target) bool { return x.inPlace && t.edit == nil }
 
 // isCopied reports whether all bytes of a file come from inputs.
-func (t *target) isCopied() bool { return t.from != "" || t.edit.Op == repair.Compose }
+func (t *target) isCopied() bool { return t.from != "" || t.edit.Op == plan.Compose }
 
 // pieces returns the bytes of the inputs that a copied file consists of.
-func (t *target) pieces() []repair.Piece {
+func (t *target) pieces() []plan.Piece {
 	if t.from != "" {
-		return []repair.Piece{{Root: t.root.index, File: t.from, Length: t.size}}
+		return []plan.Piece{{Root: t.root.index, File: t.from, Length: t.size}}
 	}
 	return t.edit.Pieces
 }
 
 // copyOf returns the input of which a file is an unchanged and complete copy, or nil.
-func (l *layout) copyOf(t *target) *repair.PlanInput {
+func (l *layout) copyOf(t *target) *plan.PlanInput {
 	isStamped := t.edit != nil && t.edit.Stamp != nil
 	if !t.isCopied() || len(t.pieces()) != 1 || isStamped {
 		return nil
@@ -64,7 +64,7 @@ func (x *run) copyAll(ctx context.Context) error {
 				d.sum, err = sumOf(ctx, at)
 				return err
 			}
-			d.sum, _, err = x.writePieces(ctx, at, []repair.Piece{{Root: d.root.index, File: d.file, Position: d.from, Length: d.to - d.from}}, nil, d.root.infos[d.file])
+			d.sum, _, err = x.writePieces(ctx, at, []plan.Piece{{Root: d.root.index, File: d.file, Position: d.from, Length: d.to - d.from}}, nil, d.root.infos[d.file])
 			return err
 		})
 		if err != nil {
@@ -92,7 +92,7 @@ func (x *run) copyTarget(ctx context.Context, t *target) error {
 	}
 	switch files := &x.done.Files; {
 	case counter == nil:
-		var stamp *repair.Stamp
+		var stamp *plan.Stamp
 		counter = &files.Composed
 		if in != nil {
 			counter = &files.Copied
@@ -108,7 +108,7 @@ func (x *run) copyTarget(ctx context.Context, t *target) error {
 	if err != nil {
 		return err
 	}
-	hasBothHashes := in != nil && t.sum != "" && in.SHA256 != repair.NotHashed
+	hasBothHashes := in != nil && t.sum != "" && in.SHA256 != plan.NotHashed
 	if hasBothHashes && t.sum != in.SHA256 {
 		return changed(x.l.roots[in.Root], in.File, "its SHA-256 differs")
 	}
@@ -118,7 +118,7 @@ func (x *run) copyTarget(ctx context.Context, t *target) error {
 
 // share copies an input without writing its bytes. It returns the counter for the method used, or nil if the bytes must
 // be written.
-func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (counter *int, err error) {
+func (x *run) share(ctx context.Context, t *target, in *plan.PlanInput) (counter *int, err error) {
 	from, at, files := x.l.roots[in.Root], x.staged(t), &x.done.Files
 	if complete, err := x.resume(ctx, t, in); complete || err != nil {
 		return &files.Resumed, err
@@ -150,7 +150,7 @@ func (l *layout) onlyMoves(t *target) bool {
 // old topic. cp -al makes such a copy with hard links, and a broker truncates even closed segments in place
 // (LocalLog.truncateTo).
 func endangersCopy(t *target, source string) bool {
-	if t.action.Kind != repair.Adopt {
+	if t.action.Kind != plan.Adopt {
 		return false // other repairs may move all logs of a broker, which has no room to copy them
 	}
 	info, err := os.Lstat(source) // not the listed info, which may count a link that an interrupted run had left
@@ -163,7 +163,7 @@ func endangersCopy(t *target, source string) bool {
 
 // resume reports whether an interrupted run left a complete copy of an input. It removes a copy that is incomplete or
 // different.
-func (x *run) resume(ctx context.Context, t *target, in *repair.PlanInput) (complete bool, err error) {
+func (x *run) resume(ctx context.Context, t *target, in *plan.PlanInput) (complete bool, err error) {
 	at := x.staged(t)
 	if there, err := exists(at); err != nil || !there {
 		return false, err

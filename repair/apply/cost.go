@@ -5,13 +5,13 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
 // Estimate returns the cost of applying a plan in place with all actions confirmed. It reads no files. It returns nil
 // for a plan without actions, or with actions that exclude each other.
-func Estimate(p *repair.Plan) *repair.Cost {
+func Estimate(p *plan.Plan) *plan.Cost {
 	q := editable(p)
 	for i := range q.Actions {
 		q.Actions[i].Confirmed = q.Actions[i].Confirm
@@ -24,7 +24,7 @@ func Estimate(p *repair.Plan) *repair.Cost {
 }
 
 // editable returns a copy of a plan whose actions and promises can be changed without affecting the original.
-func editable(p *repair.Plan) *repair.Plan {
+func editable(p *plan.Plan) *plan.Plan {
 	q := new(*p)
 	q.Actions, q.Promises = slices.Clone(p.Actions), slices.Clone(p.Promises)
 	for i := range q.Promises {
@@ -34,7 +34,7 @@ func editable(p *repair.Plan) *repair.Plan {
 }
 
 // cost assumes that the directories of a node share a disk, or with oneDisk, that all directories do.
-func (l *layout) cost(oneDisk bool) (c repair.Cost) {
+func (l *layout) cost(oneDisk bool) (c plan.Cost) {
 	free, sources := map[*root]int64{}, map[*target]bool{}
 	for _, t := range l.files {
 		if t.edit == nil {
@@ -50,7 +50,7 @@ func (l *layout) cost(oneDisk bool) (c repair.Cost) {
 	}
 	for _, in := range l.plan.Inputs {
 		if l.used.Uses(in.Root, in.File) {
-			c.ReadBytes += min(in.Size, repair.TailBytes)
+			c.ReadBytes += min(in.Size, plan.TailBytes)
 		}
 	}
 	const listedBytes = 400 // size of one input's entries in repair.json, or in the journal
@@ -78,14 +78,14 @@ func (l *layout) cost(oneDisk bool) (c repair.Cost) {
 // costOf returns the bytes that are copied to make a file, and the space that it needs.
 func (l *layout) costOf(t *target) (read, space int64) {
 	switch ext := path.Ext(t.file); {
-	case l.onlyMoves(t) && t.action.Kind != repair.Adopt: // a plan does not show whether endangersCopy will hold
+	case l.onlyMoves(t) && t.action.Kind != plan.Adopt: // a plan does not show whether endangersCopy will hold
 		return 0, 0
 	case t.isCopied():
 		if s, _ := spliceOf(t); s != nil && s.Old+s.New < t.size && t.maySplice() {
 			return s.Old + s.New, 2 * (s.Old + s.New + block) // the reserve files need the same space again
 		}
 		return t.size, t.size
-	case t.edit.Op == repair.Rebuild && (ext == ".index" || ext == ".timeindex"):
+	case t.edit.Op == plan.Rebuild && (ext == ".index" || ext == ".timeindex"):
 		if log := l.target(t.root, t.edit.Logs[0]); log != nil {
 			entries := max(log.size, 0) / segment.DefaultIndexInterval
 			if ext == ".timeindex" {
@@ -93,7 +93,7 @@ func (l *layout) costOf(t *target) (read, space int64) {
 			}
 			return 0, entries * segment.TimeEntrySize
 		}
-	case t.edit.Op == repair.WriteMetadata && l.plan.Rebuilt != nil:
+	case t.edit.Op == plan.WriteMetadata && l.plan.Rebuilt != nil:
 		return 0, 4 * int64(len(l.plan.Rebuilt.Snapshot())) // repair.json describes it too
 	case t.root.inputs[t.edit.Snapshot] != nil:
 		return 0, 2 * t.root.inputs[t.edit.Snapshot].Size

@@ -18,7 +18,7 @@ import (
 
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/rofstest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // dying is a disk on which, after a number of operations, nothing happens any more: as for a
@@ -142,7 +142,7 @@ func (f *dyingFile) WriteAt(p []byte, at int64) (int, error) {
 
 // crashPlan is the plan of the crash tests: a cut, a folder that goes, a file that gets another
 // name, and one in a folder that is new. kept-0 stays as it is.
-func crashPlan(t testing.TB, root string) *repair.Plan {
+func crashPlan(t testing.TB, root string) *plan.Plan {
 	t.Helper()
 	must(t, os.MkdirAll(filepath.Join(root, "gone-0", "deep"), 0o755))
 	must(t, os.WriteFile(filepath.Join(root, "gone-0", "deep", "x"), []byte("x"), 0o600))
@@ -152,10 +152,10 @@ func crashPlan(t testing.TB, root string) *repair.Plan {
 	p := handPlan(t, root)
 	truncation(t, p, "tx-orders-0", 20)
 	text := "0\n0\n"
-	p.Actions = append(p.Actions, repair.Action{ID: "a2", Kind: repair.MoveAside, Findings: []string{}, Does: "x", Why: "y", Loses: []repair.PlanLoss{}, Edits: []repair.Edit{
-		{Op: repair.Remove, File: "gone-0"},
-		{Op: repair.Rename, File: "old.name", To: "new.name"},
-		{Op: repair.Write, File: "made-0/leader-epoch-checkpoint", Text: &text},
+	p.Actions = append(p.Actions, plan.Action{ID: "a2", Kind: plan.MoveAside, Findings: []string{}, Does: "x", Why: "y", Loses: []plan.PlanLoss{}, Edits: []plan.Edit{
+		{Op: plan.Remove, File: "gone-0"},
+		{Op: plan.Rename, File: "old.name", To: "new.name"},
+		{Op: plan.Write, File: "made-0/leader-epoch-checkpoint", Text: &text},
 	}})
 	return p
 }
@@ -243,7 +243,7 @@ func TestStoppedAfterEveryOperation(t *testing.T) {
 
 // inPlaceCase is a root in a folder of its own, with its plan and both complete states.
 type inPlaceCase struct {
-	plan       *repair.Plan
+	plan       *plan.Plan
 	from       string // the root, never changed
 	old, new   map[string]string
 	operations int
@@ -263,7 +263,7 @@ func newInPlaceCase(t testing.TB) *inPlaceCase {
 }
 
 // fresh is a copy of the root with a plan for it.
-func (c *inPlaceCase) fresh(t testing.TB) (string, *repair.Plan) {
+func (c *inPlaceCase) fresh(t testing.TB) (string, *plan.Plan) {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "kafsck-inplace")
 	must(t, err)
@@ -272,7 +272,7 @@ func (c *inPlaceCase) fresh(t testing.TB) (string, *repair.Plan) {
 	return root, c.at(root)
 }
 
-func (c *inPlaceCase) at(root string) *repair.Plan {
+func (c *inPlaceCase) at(root string) *plan.Plan {
 	p := *c.plan
 	p.Roots = slices.Clone(p.Roots)
 	p.Actions, p.Promises = slices.Clone(p.Actions), slices.Clone(p.Promises) // a run may drop some

@@ -4,25 +4,25 @@ import (
 	"fmt"
 	"io/fs"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 type (
 	// Done is the record of a run, as written to repair.json.
-	Done    = repair.Done
-	NotDone = repair.NotDone
+	Done    = plan.Done
+	NotDone = plan.NotDone
 )
 
 // lostManifest is lost+found/manifest.json.
 type lostManifest struct {
-	Type    string           `json:"type"`
-	Version int              `json:"version"`
-	Plan    string           `json:"plan"`
-	Dropped []repair.Dropped `json:"dropped"`
+	Type    string         `json:"type"`
+	Version int            `json:"version"`
+	Plan    string         `json:"plan"`
+	Dropped []plan.Dropped `json:"dropped"`
 }
 
-func (d *drop) told() repair.Dropped {
-	t := repair.Dropped{Root: d.root.Path, File: d.file, From: d.from, To: d.to, Kept: d.kept(), SHA256: d.sum}
+func (d *drop) told() plan.Dropped {
+	t := plan.Dropped{Root: d.root.Path, File: d.file, From: d.from, To: d.to, Kept: d.kept(), SHA256: d.sum}
 	if info := d.root.infos[d.file]; info != nil && d.to == info.Size() {
 		t.HoleBytes = min(holeBytes(info), d.to-d.from)
 	}

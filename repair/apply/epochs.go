@@ -14,7 +14,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/internal/files/outfile"
-	"kafsck/repair"
+	"kafsck/repair/epochfile"
 )
 
 // Refused is the error for an operation that was refused for safety. Nothing was written.
@@ -27,7 +27,7 @@ func refused(format string, args ...any) error { return &Refused{fmt.Sprintf(for
 // File is one file to write.
 type File struct {
 	Name string // slash path below OUT
-	Plan *repair.EpochPlan
+	Plan *epochfile.EpochPlan
 }
 
 // dir is the part of outfile.Dir that Epochs uses. Tests substitute one that fails.
@@ -92,7 +92,7 @@ func write(out string, files []File, open func() (dir, error)) error {
 	// Check as late as possible, because the output must match the current state of the inputs.
 	for _, f := range files {
 		if err := f.Plan.Verify(); err != nil {
-			if errors.Is(err, repair.ErrChanged) {
+			if errors.Is(err, epochfile.ErrChanged) {
 				return refused("%v; nothing was written", err)
 			}
 			return err
@@ -113,7 +113,7 @@ func write(out string, files []File, open func() (dir, error)) error {
 }
 
 // verify reads a written file back and compares it with the plan.
-func verify(path string, p *repair.EpochPlan) error {
+func verify(path string, p *epochfile.EpochPlan) error {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return err

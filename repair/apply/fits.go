@@ -1,13 +1,11 @@
 package apply
 
-import (
-	"kafsck/repair"
-)
+import "kafsck/repair/plan"
 
 // Fits checks, without reading any file, that Run would accept a plan both as it is and with its actions confirmed. It
 // returns the first action that is invalid by itself, and the reason. action is "" if only the plan as a whole is
 // invalid. Actions that are alternatives to each other are not an error.
-func Fits(p *repair.Plan) (action string, err error) {
+func Fits(p *plan.Plan) (action string, err error) {
 	if len(p.Actions) == 0 {
 		return "", nil
 	}

@@ -10,7 +10,7 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // sameIdentity refuses a plan that changes the node or cluster id of a log directory, or the topic id of a partition,
@@ -31,7 +31,7 @@ func (x *run) sameIdentity(r *root) error {
 		if dir != "" && !x.l.keepsFolder(r, parent(name)) {
 			continue // the file goes with its entire folder
 		}
-		isWritten := t != nil && t.edit.Op == repair.Write && t.edit.Text != nil
+		isWritten := t != nil && t.edit.Op == plan.Write && t.edit.Text != nil
 		switch {
 		case dir != "" && file == "partition.metadata" && strings.Count(name, "/") == 1:
 			old, err := x.small(r, in)
@@ -44,13 +44,13 @@ func (x *run) sameIdentity(r *root) error {
 				continue
 			}
 			isConfirmed := t != nil && t.action.Confirm
-			if isConfirmed && t.action.Kind == repair.RebuildMetadata {
+			if isConfirmed && t.action.Kind == plan.RebuildMetadata {
 				continue // verifyRebuilt compares the id with the new metadata
 			}
-			if isConfirmed && t.action.Kind == repair.WritePartitionMeta && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) {
+			if isConfirmed && t.action.Kind == plan.WritePartitionMeta && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) {
 				continue // a confirmed fix of an id that differs from its siblings'; verification compares them again
 			}
-			if isWritten && t.action.Kind == repair.Adopt && x.adopts(was.TopicID.String(), *t.edit.Text) {
+			if isWritten && t.action.Kind == plan.Adopt && x.adopts(was.TopicID.String(), *t.edit.Text) {
 				continue
 			}
 			return nonsense("it changes the topic id of %s (now %s), which could make the cluster delete the directory", path.Join(r.Name, dir), was.TopicID)
@@ -70,7 +70,7 @@ func (x *run) sameIdentity(r *root) error {
 					continue
 				}
 				sameNode := now.Malformed == nil && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID
-				forNewQuorum := t.action.Confirm && (t.action.Kind == repair.RestoreMetadata || t.action.Kind == repair.RebuildMetadata)
+				forNewQuorum := t.action.Confirm && (t.action.Kind == plan.RestoreMetadata || t.action.Kind == plan.RebuildMetadata)
 				sameCluster := now.ClusterID == was.ClusterID || (forNewQuorum && was.ClusterID == "")
 				sameDirectory := now.Version == was.Version && now.DirectoryID == was.DirectoryID
 				keepsIdentity := sameNode && sameCluster && (sameDirectory || forNewQuorum)
@@ -159,7 +159,7 @@ const watermarkFile, cleanerFile = "replication-offset-checkpoint", "cleaner-off
 const recoveryFile = "recovery-point-offset-checkpoint"
 
 // small reads a text file among the inputs.
-func (x *run) small(r *root, in *repair.PlanInput) ([]byte, error) {
+func (x *run) small(r *root, in *plan.PlanInput) ([]byte, error) {
 	return rofs.ReadFile(r.fsys, r.inside(in.File), maxText)
 }
 
@@ -167,5 +167,5 @@ func (x *run) small(r *root, in *repair.PlanInput) ([]byte, error) {
 func (x *run) adopts(oldID, text string) bool {
 	newID := checkpoint.ParsePartitionMetadata([]byte(text)).TopicID.String()
 	adopted := x.l.plan.Adopted
-	return adopted != nil && slices.ContainsFunc(adopted.Topics, func(t repair.AdoptedTopic) bool { return t.OldID == oldID && t.NewID == newID })
+	return adopted != nil && slices.ContainsFunc(adopted.Topics, func(t plan.AdoptedTopic) bool { return t.OldID == oldID && t.NewID == newID })
 }

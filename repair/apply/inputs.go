@@ -15,7 +15,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // openRoots opens the directories that the plan depends on. It refuses if a broker runs on one, or if a file has
@@ -92,7 +92,7 @@ func absent(r *root) error {
 // checkHashes compares the inputs with the hashes in the plan. A file that will be copied in full is checked during the
 // copy instead.
 func (x *run) checkHashes(ctx context.Context) error {
-	copied := map[*repair.PlanInput]bool{}
+	copied := map[*plan.PlanInput]bool{}
 	for _, t := range x.l.files {
 		if !x.inPlace && x.opt.Out != "" {
 			copied[x.l.copyOf(t)] = true
@@ -103,10 +103,10 @@ func (x *run) checkHashes(ctx context.Context) error {
 		in := &x.l.plan.Inputs[i]
 		r, want, from := x.l.roots[in.Root], in.SHA256, int64(0)
 		if in.TailSHA256 != "" {
-			want, from = in.TailSHA256, in.Size-repair.TailBytes
+			want, from = in.TailSHA256, in.Size-plan.TailBytes
 		}
 		isHashedByCopy := from == 0 && copied[in]
-		if r.fsys == nil || want == repair.NotHashed || isHashedByCopy {
+		if r.fsys == nil || want == plan.NotHashed || isHashedByCopy {
 			continue
 		}
 		tasks = append(tasks, func() error {

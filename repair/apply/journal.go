@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // state is the phase that a journal has reached.
@@ -71,7 +71,7 @@ type journal struct {
 	Stays   []stay   `json:"stays"`
 	Folders []string `json:"folders"`
 	// Closed summarizes the remaining unchanged files. Unlike the plan's hashes, these also cover modification times.
-	Closed []repair.ClosedSegments `json:"closed,omitempty"`
+	Closed []plan.ClosedSegments `json:"closed,omitempty"`
 }
 
 // stay is a file that the repair does not touch.

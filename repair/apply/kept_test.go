@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
@@ -64,7 +64,7 @@ func TestLargeSegmentKeepsItsIndexEntries(t *testing.T) {
 			if points, _ := os.ReadFile(filepath.Join(home, "broker-1/recovery-point-offset-checkpoint")); !bytes.HasSuffix(points, []byte("t 0 0\n")) {
 				t.Errorf("the broker would not recover the segment: %q", points)
 			}
-			if !slices.ContainsFunc(done.Dropped, func(d repair.Dropped) bool { return d.File == stem+".index" && d.HoleBytes > 9<<20 }) {
+			if !slices.ContainsFunc(done.Dropped, func(d plan.Dropped) bool { return d.File == stem+".index" && d.HoleBytes > 9<<20 }) {
 				t.Errorf("holes count as set aside: %+v", done.Dropped)
 			}
 		})

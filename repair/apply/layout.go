@@ -11,39 +11,39 @@ import (
 
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/rofs"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // layout describes the result of the actions that are carried out. It lists every file of the result with the source of
 // its bytes, and every byte of the inputs that is dropped.
 type layout struct {
-	plan *repair.Plan
-	todo []*repair.Action
+	plan *plan.Plan
+	todo []*plan.Action
 	left []NotDone
 	// postponed are the other actions of the plan.
-	postponed []*repair.Action
-	todoFor   map[at][]*repair.Action // by partition
-	promises  map[at]*repair.Promise  // by directory
+	postponed []*plan.Action
+	todoFor   map[at][]*plan.Action // by partition
+	promises  map[at]*plan.Promise  // by directory
 	// cut holds the actions that promises depend on but that were removed from the plan.
 	cut map[string]bool
 	// overtaken lists the actions inside directories that other actions remove.
-	overtaken []repair.Overtaken
+	overtaken []plan.Overtaken
 	roots     []*root // one for each of Plan.Roots
 
 	files []*target // of the result, by root and name
 	drops []*drop
-	used  repair.Footprint // of the actions that are carried out
+	used  plan.Footprint // of the actions that are carried out
 }
 
 // root is a directory of the inputs.
 type root struct {
-	repair.Root
+	plan.Root
 	index   int
 	host    string // absolute path without symbolic links
 	fsys    rofs.FS
 	written bool // the result has a version of this root
 	used    bool // it is written, or bytes are copied from it
-	inputs  map[string]*repair.PlanInput
+	inputs  map[string]*plan.PlanInput
 	names   []string        // keys of inputs, sorted
 	folders []string        // all folders below the root
 	removed map[string]bool // the files and folders of Remove edits
@@ -89,12 +89,12 @@ type target struct {
 	root   *root
 	file   string // slash path below the root
 	from   string // the input that it copies; "" if an edit creates it
-	edit   *repair.Edit
-	action *repair.Action
-	lines  []repair.OffsetLine // of an offset checkpoint
-	size   int64               // known in advance for a copy or a composed file, otherwise set once it is written
-	sum    string              // SHA-256 in hexadecimal, once it is written; "" if its bytes were not read
-	splice *splice             // set if a repair in place changes the original itself
+	edit   *plan.Edit
+	action *plan.Action
+	lines  []plan.OffsetLine // of an offset checkpoint
+	size   int64             // known in advance for a copy or a composed file, otherwise set once it is written
+	sum    string            // SHA-256 in hexadecimal, once it is written; "" if its bytes were not read
+	splice *splice           // set if a repair in place changes the original itself
 }
 
 // name is its slash path below OUT.
@@ -127,8 +127,8 @@ type drop struct {
 	file     string
 	from, to int64 // bytes [from, to)
 	whole    bool  // all of the file
-	action   *repair.Action
-	said     *repair.Kept // set by a keep edit
+	action   *plan.Action
+	said     *plan.Kept // set by a keep edit
 	sum      string
 }
 
@@ -196,14 +196,14 @@ func nonsense(format string, args ...any) error {
 }
 
 // newLayout computes the layout of a plan without reading any file. It relies on Plan.Validate for names and ranges.
-func newLayout(p *repair.Plan) (*layout, error) {
-	if p.Type != "repair-plan" || p.Version != repair.PlanVersion {
-		return nil, nonsense("it has type %q and version %d, but this kafsck applies only repair-plan version %d", p.Type, p.Version, repair.PlanVersion)
+func newLayout(p *plan.Plan) (*layout, error) {
+	if p.Type != "repair-plan" || p.Version != plan.PlanVersion {
+		return nil, nonsense("it has type %q and version %d, but this kafsck applies only repair-plan version %d", p.Type, p.Version, plan.PlanVersion)
 	}
 	if !goodID(p.ID) {
 		return nil, nonsense("its id %q is not 16 hexadecimal digits", p.ID)
 	}
-	l := &layout{plan: p, overtaken: p.DropOvertaken(), todoFor: map[at][]*repair.Action{}, promises: map[at]*repair.Promise{}}
+	l := &layout{plan: p, overtaken: p.DropOvertaken(), todoFor: map[at][]*plan.Action{}, promises: map[at]*plan.Promise{}}
 	if err := p.Validate(); err != nil {
 		return nil, refused("%v; nothing was written", err)
 	}
@@ -214,7 +214,7 @@ func newLayout(p *repair.Plan) (*layout, error) {
 		return nil, err
 	}
 	for i := range p.Roots {
-		l.roots = append(l.roots, &root{Root: p.Roots[i], index: i, inputs: map[string]*repair.PlanInput{}, removed: map[string]bool{}, newest: map[string]fs.FileInfo{}})
+		l.roots = append(l.roots, &root{Root: p.Roots[i], index: i, inputs: map[string]*plan.PlanInput{}, removed: map[string]bool{}, newest: map[string]fs.FileInfo{}})
 	}
 	for i := range p.Inputs {
 		in := &p.Inputs[i]
@@ -257,11 +257,11 @@ func (l *layout) place() error {
 			for _, p := range e.Pieces {
 				from := l.roots[p.Root]
 				from.used = true
-				if e.Op == repair.Keep {
+				if e.Op == plan.Keep {
 					l.drops = append(l.drops, &drop{root: from, file: p.File, from: p.Position, to: p.Position + p.Length, whole: p.Length == from.inputs[p.File].Size, action: a, said: e.Kept})
 				}
 			}
-			if r := l.roots[a.Root]; e.Op != repair.Keep {
+			if r := l.roots[a.Root]; e.Op != plan.Keep {
 				r.written, r.used = true, true
 			}
 		}
@@ -277,7 +277,7 @@ func (l *layout) place() error {
 		}
 	}
 	// Apply the edits that free a name before those that may reuse it.
-	for _, ops := range [][]repair.Op{{repair.Remove}, {repair.Rename}, {repair.Compose, repair.Write, repair.Rebuild, repair.Line, repair.Generate, repair.WriteMetadata}} {
+	for _, ops := range [][]plan.Op{{plan.Remove}, {plan.Rename}, {plan.Compose, plan.Write, plan.Rebuild, plan.Line, plan.Generate, plan.WriteMetadata}} {
 		var made []*target
 		for _, a := range l.todo {
 			for i := range a.Edits {
@@ -327,44 +327,44 @@ func (l *layout) place() error {
 func parent(name string) string { return path.Dir(name) }
 
 // edit deletes from files whatever e removes or renames, and returns the file that e creates, if any.
-func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *repair.Edit) (*target, error) {
+func (l *layout) edit(files map[string]*target, r *root, a *plan.Action, e *plan.Edit) (*target, error) {
 	made := &target{root: r, file: e.File, edit: e, action: a, size: -1}
 	switch e.Op {
-	case repair.Remove:
+	case plan.Remove:
 		delete(files, e.File)
 		r.removed[e.File] = true
 		for _, name := range r.inputsBelow(e.File) {
 			delete(files, name)
 		}
 		return nil, nil
-	case repair.Rename:
+	case plan.Rename:
 		in := r.inputs[e.File]
 		if in == nil || files[e.File] == nil {
 			return nil, nonsense("action %s renames %s, which does not exist", a.ID, e.File)
 		}
 		delete(files, e.File)
 		made.file, made.from, made.size = e.To, e.File, in.Size
-	case repair.Write:
+	case plan.Write:
 		// A patch skips a file that already has this text. Other runs list it as replaced, which programs may rely on.
 		t := files[e.File]
 		isUnedited := t != nil && t.edit == nil
 		if l.plan.Patch != nil && isUnedited && r.inputs[e.File].SHA256 == sumOfBytes([]byte(*e.Text)) {
 			return nil, nil
 		}
-	case repair.Line:
+	case plan.Line:
 		// All line edits of one file share one target.
 		if t := files[e.File]; t != nil && len(t.lines) > 0 {
 			t.lines = append(t.lines, *e.Line) // Validate ensures that a repeated line has the same value
 			return nil, nil
 		}
-		made.lines = []repair.OffsetLine{*e.Line}
+		made.lines = []plan.OffsetLine{*e.Line}
 		files[e.File] = made
-	case repair.Compose:
+	case plan.Compose:
 		made.size = 0
 		for _, p := range e.Pieces {
 			made.size += p.Length
 		}
-	case repair.Rebuild:
+	case plan.Rebuild:
 		if _, err := baseOf(e.File); err != nil { // Validate has checked the rest
 			return nil, nonsense("action %s rebuilds %v", a.ID, err)
 		}
@@ -418,18 +418,18 @@ func (l *layout) findDrops(r *root, files map[string]*target) {
 }
 
 // promiseOf returns what the plan promises of a partition directory, or nil.
-func (l *layout) promiseOf(r *root, dir string) *repair.Promise { return l.promises[at{r, dir}] }
+func (l *layout) promiseOf(r *root, dir string) *plan.Promise { return l.promises[at{r, dir}] }
 
 // editors maps each file of a root to the first action that edits it or removes its directory.
-func (l *layout) editors(r *root) map[string]*repair.Action {
-	by := map[string]*repair.Action{}
+func (l *layout) editors(r *root) map[string]*plan.Action {
+	by := map[string]*plan.Action{}
 	for _, a := range slices.Backward(l.todo) {
 		if l.roots[a.Root] != r {
 			continue
 		}
 		for _, e := range a.Edits {
 			by[e.File], by[e.To] = a, a
-			if e.Op == repair.Remove {
+			if e.Op == plan.Remove {
 				for _, name := range r.inputsBelow(e.File) {
 					by[name] = a
 				}
@@ -441,7 +441,7 @@ func (l *layout) editors(r *root) map[string]*repair.Action {
 
 // writeSameText reports whether two actions give their targets the same text. A target may be nil.
 func writeSameText(a, b *target) bool {
-	isWritten := func(t *target) bool { return t != nil && t.edit != nil && t.edit.Op == repair.Write }
+	isWritten := func(t *target) bool { return t != nil && t.edit != nil && t.edit.Op == plan.Write }
 	return isWritten(a) && isWritten(b) && *a.edit.Text == *b.edit.Text
 }
 

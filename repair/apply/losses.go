@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -46,7 +47,7 @@ type goneBatch struct {
 type logOf struct {
 	root *root
 	dir  string
-	in   []*repair.PlanInput // by name
+	in   []*plan.PlanInput   // by name
 	out  []*target           // by name
 	held map[string][]extent // caches heldBytes(out)
 }
@@ -115,7 +116,7 @@ func (l *layout) loses(r *root, dir string) []extent {
 }
 
 // goneOf returns the byte ranges of an input .log that no .log of the same directory has in the result.
-func (g *logOf) goneOf(in *repair.PlanInput) []extent {
+func (g *logOf) goneOf(in *plan.PlanInput) []extent {
 	if g.held == nil {
 		g.held = heldBytes(g.out)
 	}
@@ -349,10 +350,10 @@ func (x *run) lent(g *logOf, t *target, pos int64) bool {
 		return false
 	}
 	switch t.edit.Op {
-	case repair.Rename:
+	case plan.Rename:
 		isLoadedByBroker := isLog(t.from) || strings.HasSuffix(t.from, ".log.swap")
 		return !isLoadedByBroker || path.Dir(t.from) != g.dir
-	case repair.Compose:
+	case plan.Compose:
 		for _, p := range t.edit.Pieces {
 			if pos < p.Length {
 				return p.Root != g.root.index || path.Dir(p.File) != g.dir || !isLog(p.File)
@@ -368,7 +369,7 @@ func (x *run) lent(g *logOf, t *target, pos int64) bool {
 //
 //	| batch 0–9 | batch "7000–7009" | batch 20–29 |     the loss of [10, 20) tells of it
 func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent) (bool, error) {
-	i := slices.IndexFunc(g.in, func(in *repair.PlanInput) bool { return in.File == b.file })
+	i := slices.IndexFunc(g.in, func(in *plan.PlanInput) bool { return in.File == b.file })
 	gone := g.goneOf(g.in[i])
 	from, _ := baseOf(b.file)
 	to, follows := int64(-1), false

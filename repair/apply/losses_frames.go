@@ -7,12 +7,12 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
 // walkInput walks the frames of an input from a position on. f may return io.EOF to stop.
-func (x *run) walkInput(ctx context.Context, r *root, in *repair.PlanInput, from int64, f func(*segment.Frame) error) error {
+func (x *run) walkInput(ctx context.Context, r *root, in *plan.PlanInput, from int64, f func(*segment.Frame) error) error {
 	src, err := r.open(in.File)
 	if err != nil {
 		return err

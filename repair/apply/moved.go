@@ -12,6 +12,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // MovedLogs returns the logs that finished repairs have moved out of a log directory. A backup that cannot be read is an error.
@@ -35,7 +36,7 @@ func (b backup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
 		return nil, err
 	}
 	var done struct {
-		Plan struct{ Actions []repair.Action }
+		Plan struct{ Actions []plan.Action }
 	}
 	record, err := os.ReadFile(b.file(reportName))
 	if err == nil {

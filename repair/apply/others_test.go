@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // flip changes a bit of a file.
@@ -25,7 +26,7 @@ func flip(t *testing.T, name string, at int64) {
 	must(t, os.WriteFile(name, b, 0o644))
 }
 
-func planOn(t *testing.T, opt repair.BuildOptions, dirs ...string) (*repair.Plan, error) {
+func planOn(t *testing.T, opt repair.BuildOptions, dirs ...string) (*plan.Plan, error) {
 	t.Helper()
 	c, err := logdir.Discover(dirs, logdir.Options{})
 	must(t, err)
@@ -44,12 +45,12 @@ func TestMarkerOfAllLogs(t *testing.T) {
 	flip(t, filepath.Join(root, "kv-0", "00000000000000000230.log"), 100)
 	p, err := planOn(t, repair.BuildOptions{}, root)
 	must(t, err)
-	kv := slices.IndexFunc(p.Actions, func(a repair.Action) bool { return a.Partition == "kv-0" })
+	kv := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return a.Partition == "kv-0" })
 	if kv < 0 || !strings.Contains(p.Actions[kv].Why, "offsets 210–299 of orders-0") {
 		t.Fatalf("%+v", p.Actions)
 	}
 	for i := range p.Actions {
-		if slices.ContainsFunc(p.Actions[i].Edits, func(e repair.Edit) bool { return e.File == cleanMarker && e.Op != repair.Write }) {
+		if slices.ContainsFunc(p.Actions[i].Edits, func(e plan.Edit) bool { return e.File == cleanMarker && e.Op != plan.Write }) {
 			t.Error(p.Actions[i].ID, "takes the marker away")
 		}
 		p.Actions[i].Confirmed = i == kv
@@ -70,8 +71,8 @@ func TestMarkerOfAllLogs(t *testing.T) {
 	for i := range p.Actions {
 		a := &p.Actions[i]
 		a.Confirmed = i == kv
-		a.Edits = slices.DeleteFunc(a.Edits, func(e repair.Edit) bool { return e.File == cleanMarker })
-		a.Edits = append(a.Edits, repair.Edit{Op: repair.Remove, File: cleanMarker})
+		a.Edits = slices.DeleteFunc(a.Edits, func(e plan.Edit) bool { return e.File == cleanMarker })
+		a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: cleanMarker})
 	}
 	for _, opt := range []Options{{Out: filepath.Join(t.TempDir(), "OUT"), sys: quick{}}, {InPlace: true, sys: quick{}}} {
 		before := sumTree(t, filepath.Dir(root))
@@ -83,7 +84,7 @@ func TestMarkerOfAllLogs(t *testing.T) {
 	}
 
 	// To read one log whole the marker has to go.
-	_, err = planOn(t, repair.BuildOptions{Rescan: []repair.Truncation{{Topic: "tx", Typed: "--rescan tx-0"}}, Only: []string{string(repair.LowerRecovery)}}, root)
+	_, err = planOn(t, repair.BuildOptions{Rescan: []repair.Truncation{{Topic: "tx", Typed: "--rescan tx-0"}}, Only: []string{string(plan.LowerRecovery)}}, root)
 	if u, ok := errors.AsType[*repair.Uncut](err); !ok || !strings.Contains(u.Why, "orders-0") {
 		t.Errorf("rescan: %v", err)
 	}
@@ -149,8 +150,8 @@ func TestSeveralSources(t *testing.T) {
 	}
 	p, err := planOn(t, repair.BuildOptions{}, roots...)
 	must(t, err)
-	i := slices.IndexFunc(p.Actions, func(a repair.Action) bool { return p.Roots[a.Root].Path == roots[0] })
-	if i < 0 || p.Actions[i].Kind != repair.TakeRange || len(p.Actions[i].Loses) > 0 || !strings.Contains(p.Actions[i].Does, "from brokers 2 and 3") {
+	i := slices.IndexFunc(p.Actions, func(a plan.Action) bool { return p.Roots[a.Root].Path == roots[0] })
+	if i < 0 || p.Actions[i].Kind != plan.TakeRange || len(p.Actions[i].Loses) > 0 || !strings.Contains(p.Actions[i].Does, "from brokers 2 and 3") {
 		t.Fatalf("%+v", p.Actions)
 	}
 	out := filepath.Join(t.TempDir(), "OUT")

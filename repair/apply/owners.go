@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // asOf returns the mode, owner and time for a file of the result. The owner may always write a file that the repair
@@ -47,14 +47,14 @@ func (x *run) modelOf(t *target) fs.FileInfo {
 // which the logs beside it are.
 func (x *run) asNew(t *target) fs.FileInfo {
 	var best fs.FileInfo
-	of := func(e *repair.Edit) {
+	of := func(e *plan.Edit) {
 		for _, p := range e.Pieces {
 			if info := x.l.roots[p.Root].infos[p.File]; info != nil && (best == nil || info.ModTime().After(best.ModTime())) {
 				best = info
 			}
 		}
 	}
-	if t.edit.Op == repair.Compose && len(t.edit.Pieces) > 0 {
+	if t.edit.Op == plan.Compose && len(t.edit.Pieces) > 0 {
 		of(t.edit)
 		return best
 	}
@@ -65,7 +65,7 @@ func (x *run) asNew(t *target) fs.FileInfo {
 		return info
 	}
 	for _, o := range x.l.files {
-		if o.root != t.root || o.edit.Op != repair.Compose {
+		if o.root != t.root || o.edit.Op != plan.Compose {
 			continue
 		}
 		if parent(o.file) == parent(t.file) || parent(t.file) == "." {

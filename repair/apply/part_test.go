@@ -11,6 +11,7 @@ import (
 	"kafsck/incident"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // TestPartOfAPlan: actions are left out by --skip and --only, or taken out of the JSON. What is left
@@ -29,7 +30,7 @@ func TestPartOfAPlan(t *testing.T) {
 	for _, ext := range []string{".index", ".timeindex"} { // two actions that answer findings of the same kinds
 		must(t, os.WriteFile(stem+ext, []byte("xxxxx"), 0o644))
 	}
-	build := func() *repair.Plan {
+	build := func() *plan.Plan {
 		c, err := logdir.Discover([]string{root}, logdir.Options{})
 		must(t, err)
 		defer c.Close()
@@ -44,11 +45,11 @@ func TestPartOfAPlan(t *testing.T) {
 	}
 	for i := range whole.Actions {
 		id := whole.Actions[i].ID
-		for name, change := range map[string]func(p *repair.Plan) error{
-			"skipped": func(p *repair.Plan) error { return p.Select(nil, []string{id}) },
-			"only it": func(p *repair.Plan) error { return p.Select([]string{id}, nil) },
-			"taken out of the JSON": func(p *repair.Plan) error {
-				p.Actions = slices.DeleteFunc(p.Actions, func(a repair.Action) bool { return a.ID == id })
+		for name, change := range map[string]func(p *plan.Plan) error{
+			"skipped": func(p *plan.Plan) error { return p.Select(nil, []string{id}) },
+			"only it": func(p *plan.Plan) error { return p.Select([]string{id}, nil) },
+			"taken out of the JSON": func(p *plan.Plan) error {
+				p.Actions = slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return a.ID == id })
 				return nil
 			},
 		} {
@@ -62,7 +63,7 @@ func TestPartOfAPlan(t *testing.T) {
 				t.Errorf("%s (%s) %s: %v", id, whole.Actions[i].Kind, name, err)
 				continue
 			}
-			if whole.Actions[i].Kind == repair.RewriteEpochs && name != "only it" && done.OK() {
+			if whole.Actions[i].Kind == plan.RewriteEpochs && name != "only it" && done.OK() {
 				t.Errorf("%s left out: a malformed leader-epoch-checkpoint takes the log directory offline, and a start is said to be fine", id)
 			}
 			if done.Complete() || len(done.Carried) != len(p.Actions) || len(done.NotDone) == 0 {

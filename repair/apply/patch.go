@@ -17,12 +17,12 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/files/rofs"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Patch is an open patch file.
 type Patch struct {
-	Plan *repair.Plan
+	Plan *plan.Plan
 	file *os.File
 	data patchFS
 }
@@ -31,7 +31,7 @@ type Patch struct {
 const MaxPlanBytes = 1 << 30
 
 // ReadPlan decodes a plan. It refuses a file that is too large, or that does not begin like one, without loading it.
-func ReadPlan(file io.Reader, info fs.FileInfo) (*repair.Plan, error) {
+func ReadPlan(file io.Reader, info fs.FileInfo) (*plan.Plan, error) {
 	r := bufio.NewReader(io.LimitReader(file, MaxPlanBytes))
 	switch head, err := r.Peek(block); {
 	case err != nil && err != io.EOF:
@@ -47,7 +47,7 @@ func ReadPlan(file io.Reader, info fs.FileInfo) (*repair.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return repair.Decode(text)
+	return plan.Decode(text)
 }
 
 // OpenPatch opens a file that WritePatches wrote. It returns nil, and no error, if the file is no zip file.
@@ -108,7 +108,7 @@ func (p *Patch) read() error {
 	if err != nil {
 		return err
 	}
-	firstFile := slices.IndexFunc(p.Plan.Roots, func(r repair.Root) bool { return r.File || r.Bundle })
+	firstFile := slices.IndexFunc(p.Plan.Roots, func(r plan.Root) bool { return r.File || r.Bundle })
 	endsWithItsData := firstFile >= 0 && firstFile == len(p.Plan.Roots)-1
 	if p.Plan.Patch == nil || !endsWithItsData {
 		return errors.New("its plan is not that of a patch")
@@ -151,7 +151,7 @@ func (p *Patch) Apply(ctx context.Context, logDirs []string, opt Options) (*Done
 
 // match is a directory that may be a root. A higher score is better evidence.
 type match struct {
-	root  *repair.Root
+	root  *plan.Root
 	dir   string
 	score []int
 }
@@ -159,7 +159,7 @@ type match struct {
 // bind points the roots at the given directories, and returns those that no root needs.
 func (p *Patch) bind(logDirs []string) (unused []string, err error) {
 	var matches []match
-	open := map[*repair.Root]bool{}
+	open := map[*plan.Root]bool{}
 	for i := range p.Plan.Roots {
 		r := &p.Plan.Roots[i]
 		r.Collected = false

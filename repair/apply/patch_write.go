@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"kafsck/internal/files/outfile"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // A patch is a zip file with two members. patchPlan is a plan for the directories of one node. patchData has the
@@ -28,7 +28,7 @@ type Patched struct {
 
 // PatchFile is a patch that was written.
 type PatchFile struct {
-	repair.Patch
+	plan.Patch
 	Path     string
 	Actions  int
 	NewBytes int64
@@ -36,7 +36,7 @@ type PatchFile struct {
 
 // WritePatches writes a patch for each node that has an action to carry out, into the new directory opt.Out. It reads
 // only the bytes that go into them. Each result is verified where its patch is applied.
-func WritePatches(ctx context.Context, p *repair.Plan, opt Options) (*Patched, error) {
+func WritePatches(ctx context.Context, p *plan.Plan, opt Options) (*Patched, error) {
 	l, err := newLayout(p)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func WritePatches(ctx context.Context, p *repair.Plan, opt Options) (*Patched, e
 	defer dir.Discard()
 	dir.Private = true
 	carried, written := editable(p), &Patched{NotDone: l.left}
-	carried.Actions = slices.DeleteFunc(carried.Actions, func(a repair.Action) bool { return !a.Carried() })
+	carried.Actions = slices.DeleteFunc(carried.Actions, func(a plan.Action) bool { return !a.Carried() })
 	for _, patch := range carried.Patches() {
 		part, pieces := partOf(carried, patch)
 		r, w := io.Pipe()
@@ -104,12 +104,12 @@ func (x *run) openDonors(ctx context.Context) error {
 }
 
 // partOf returns the plan of one patch, and the pieces that its data consist of.
-func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repair.Piece) {
+func partOf(p *plan.Plan, patch plan.Patch) (part *plan.Plan, data []plan.Piece) {
 	part = new(*p)
 	part.Patch, part.Unused, part.Cost, part.Closed = &patch, nil, nil, nil
-	part.Roots, part.Inputs, part.Actions, part.Left, part.Promises = nil, []repair.PlanInput{}, nil, []repair.Left{}, []repair.Promise{}
+	part.Roots, part.Inputs, part.Actions, part.Left, part.Promises = nil, []plan.PlanInput{}, nil, []plan.Left{}, []plan.Promise{}
 	renumbered := func(root int) int { return slices.Index(patch.Roots, root) }
-	var used repair.Footprint
+	var used plan.Footprint
 	var ids []string
 	var size int64
 	for _, a := range p.Actions {
@@ -124,7 +124,7 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 				pieces, moved := &a.Edits[i].Pieces, piece
 				moved.Root = renumbered(piece.Root)
 				if moved.Root < 0 {
-					moved = repair.Piece{Root: len(patch.Roots), File: patchData, Position: size, Length: piece.Length}
+					moved = plan.Piece{Root: len(patch.Roots), File: patchData, Position: size, Length: piece.Length}
 					data, size = append(data, piece), size+piece.Length
 				}
 				if n := len(*pieces); n > 0 && moved.Root == len(patch.Roots) && (*pieces)[n-1].Root == moved.Root {
@@ -140,7 +140,7 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 	complete := map[int]bool{}
 	for i, root := range patch.Roots {
 		r := p.Roots[root]
-		r.Source = !slices.ContainsFunc(part.Actions, func(a repair.Action) bool { return a.Root == i })
+		r.Source = !slices.ContainsFunc(part.Actions, func(a plan.Action) bool { return a.Root == i })
 		part.Roots, complete[i] = append(part.Roots, r), dependsOnAllPartitions(part, i)
 	}
 	for _, in := range p.Inputs {
@@ -190,13 +190,13 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 
 // dependsOnAllPartitions reports whether a plan writes something that must list every partition of a root. Such a plan
 // is wrong if it was made from a copy that lacks some.
-func dependsOnAllPartitions(p *repair.Plan, root int) bool {
-	return p.Rebuilt != nil || slices.ContainsFunc(p.Actions, func(a repair.Action) bool {
-		return a.Root == root && slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return e.Op == repair.Write && slices.Contains(offsetFiles, e.File) })
+func dependsOnAllPartitions(p *plan.Plan, root int) bool {
+	return p.Rebuilt != nil || slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Root == root && slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.Op == plan.Write && slices.Contains(offsetFiles, e.File) })
 	})
 }
 
-func lengthOf(pieces []repair.Piece) (length int64) {
+func lengthOf(pieces []plan.Piece) (length int64) {
 	for _, p := range pieces {
 		length += p.Length
 	}
@@ -205,7 +205,7 @@ func lengthOf(pieces []repair.Piece) (length int64) {
 
 // writePatch writes the data first, because the plan has their hash. They are not compressed, so that they can be read
 // at any position.
-func (x *run) writePatch(ctx context.Context, w io.Writer, part *repair.Plan, pieces []repair.Piece) error {
+func (x *run) writePatch(ctx context.Context, w io.Writer, part *plan.Plan, pieces []plan.Piece) error {
 	z, hash := zip.NewWriter(w), sha256.New()
 	data, err := z.CreateHeader(&zip.FileHeader{Name: patchData, Method: zip.Store})
 	if err != nil {
@@ -214,8 +214,8 @@ func (x *run) writePatch(ctx context.Context, w io.Writer, part *repair.Plan, pi
 	if err := x.readPieces(ctx, io.MultiWriter(data, hash), pieces, nil); err != nil {
 		return err
 	}
-	part.Inputs = append(part.Inputs, repair.PlanInput{Root: len(part.Roots), File: patchData, Size: lengthOf(pieces), SHA256: hex.EncodeToString(hash.Sum(nil))})
-	part.Roots = append(part.Roots, repair.Root{Name: part.Patch.Name, Path: part.Patch.Name, Source: true, File: true})
+	part.Inputs = append(part.Inputs, plan.PlanInput{Root: len(part.Roots), File: patchData, Size: lengthOf(pieces), SHA256: hex.EncodeToString(hash.Sum(nil))})
+	part.Roots = append(part.Roots, plan.Root{Name: part.Patch.Name, Path: part.Patch.Name, Source: true, File: true})
 	part.Cost = Estimate(part)
 	member, err := z.Create(patchPlan)
 	if err == nil {

@@ -18,17 +18,17 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/manifest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
 // handPlan is a plan over these directories, with all of their files and no action. The first
 // one is written, the others are sources.
-func handPlan(t testing.TB, roots ...string) *repair.Plan {
+func handPlan(t testing.TB, roots ...string) *plan.Plan {
 	t.Helper()
-	p := &repair.Plan{Type: "repair-plan", Version: repair.PlanVersion, ID: "0123456789abcdef", Made: time.Unix(1700000000, 0).UTC(), Kafsck: "test", Kafka: "4.3"}
+	p := &plan.Plan{Type: "repair-plan", Version: plan.PlanVersion, ID: "0123456789abcdef", Made: time.Unix(1700000000, 0).UTC(), Kafsck: "test", Kafka: "4.3"}
 	for i, host := range roots {
-		p.Roots = append(p.Roots, repair.Root{Name: filepath.Base(host), Path: host, Source: i > 0})
+		p.Roots = append(p.Roots, plan.Root{Name: filepath.Base(host), Path: host, Source: i > 0})
 		fsys, err := rofs.Dir(host)
 		if err != nil {
 			t.Fatal(err)
@@ -38,7 +38,7 @@ func handPlan(t testing.TB, roots ...string) *repair.Plan {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p.Inputs = append(p.Inputs, repair.PlanInput{Root: i, File: f.Path, Size: f.Size, SHA256: sum})
+			p.Inputs = append(p.Inputs, plan.PlanInput{Root: i, File: f.Path, Size: f.Size, SHA256: sum})
 		}
 		rofs.Close(fsys)
 	}
@@ -47,11 +47,11 @@ func handPlan(t testing.TB, roots ...string) *repair.Plan {
 
 // truncation adds the action that cuts the log of a partition to an offset, with all that a
 // broker then needs, to a plan whose root is a log directory.
-func truncation(t testing.TB, p *repair.Plan, dir string, offset int64) {
+func truncation(t testing.TB, p *plan.Plan, dir string, offset int64) {
 	t.Helper()
 	host := p.Roots[0].Path
-	a := repair.Action{ID: fmt.Sprintf("a%d", len(p.Actions)+1), Kind: repair.Truncate, Partition: dir, Dir: dir, Findings: []string{}, Does: "cuts", Why: "a test", Undo: "keep the input", Confirm: true, Confirmed: true}
-	edit := func(e repair.Edit) { a.Edits = append(a.Edits, e) }
+	a := plan.Action{ID: fmt.Sprintf("a%d", len(p.Actions)+1), Kind: plan.Truncate, Partition: dir, Dir: dir, Findings: []string{}, Does: "cuts", Why: "a test", Undo: "keep the input", Confirm: true, Confirmed: true}
+	edit := func(e plan.Edit) { a.Edits = append(a.Edits, e) }
 	names, err := filepath.Glob(filepath.Join(host, dir, "0*"))
 	if err != nil {
 		t.Fatal(err)
@@ -74,16 +74,16 @@ func truncation(t testing.TB, p *repair.Plan, dir string, offset int64) {
 		switch {
 		case path.Ext(name) == ".snapshot":
 			if base > offset {
-				edit(repair.Edit{Op: repair.Remove, File: file})
+				edit(plan.Edit{Op: plan.Remove, File: file})
 			}
 			continue
 		case path.Ext(name) != ".log":
 			if base >= offset {
-				edit(repair.Edit{Op: repair.Remove, File: file})
+				edit(plan.Edit{Op: plan.Remove, File: file})
 			}
 			continue
 		case base >= offset:
-			edit(repair.Edit{Op: repair.Remove, File: file})
+			edit(plan.Edit{Op: plan.Remove, File: file})
 			continue
 		}
 		log, err := os.ReadFile(host)
@@ -102,21 +102,21 @@ func truncation(t testing.TB, p *repair.Plan, dir string, offset int64) {
 			at, end = f.End(), f.Batch.LastOffset()+1
 		}
 		if at < int64(len(log)) {
-			e := repair.Edit{Op: repair.Compose, File: file}
+			e := plan.Edit{Op: plan.Compose, File: file}
 			if at > 0 {
-				e.Pieces = []repair.Piece{{Root: 0, File: file, Position: 0, Length: at}}
+				e.Pieces = []plan.Piece{{Root: 0, File: file, Position: 0, Length: at}}
 			}
 			edit(e)
 			// The indexes of this segment, and the files behind it.
-			a.Edits = slices.DeleteFunc(a.Edits, func(e repair.Edit) bool { return strings.HasPrefix(e.File, stem) && e.File != file })
+			a.Edits = slices.DeleteFunc(a.Edits, func(e plan.Edit) bool { return strings.HasPrefix(e.File, stem) && e.File != file })
 			for _, ext := range []string{".index", ".timeindex", ".txnindex"} {
-				e := repair.Edit{Op: repair.Rebuild, File: stem + ext, Logs: []string{file}}
+				e := plan.Edit{Op: plan.Rebuild, File: stem + ext, Logs: []string{file}}
 				if s := stem + ".snapshot"; ext == ".txnindex" && base > 0 {
 					e.Snapshot = s
 				}
 				edit(e)
 			}
-			snap := repair.Edit{Op: repair.Rebuild, File: path.Join(dir, fmt.Sprintf("%020d.snapshot", end)), Logs: []string{file}}
+			snap := plan.Edit{Op: plan.Rebuild, File: path.Join(dir, fmt.Sprintf("%020d.snapshot", end)), Logs: []string{file}}
 			if base > 0 {
 				snap.Snapshot = stem + ".snapshot"
 			}
@@ -129,18 +129,18 @@ func truncation(t testing.TB, p *repair.Plan, dir string, offset int64) {
 		fmt.Fprintln(&b, e[0], e[1])
 	}
 	text := b.String()
-	edit(repair.Edit{Op: repair.Write, File: dir + "/leader-epoch-checkpoint", Text: &text})
+	edit(plan.Edit{Op: plan.Write, File: dir + "/leader-epoch-checkpoint", Text: &text})
 	topic, number := dir[:strings.LastIndexByte(dir, '-')], dir[strings.LastIndexByte(dir, '-')+1:]
 	n, _ := strconv.ParseInt(number, 10, 32)
 	zero := int64(0)
-	edit(repair.Edit{Op: repair.Line, File: "recovery-point-offset-checkpoint", Line: &repair.OffsetLine{Topic: topic, Partition: int32(n), Offset: &zero}})
-	edit(repair.Edit{Op: repair.Line, File: "replication-offset-checkpoint", Line: &repair.OffsetLine{Topic: topic, Partition: int32(n), Offset: &end}})
+	edit(plan.Edit{Op: plan.Line, File: "recovery-point-offset-checkpoint", Line: &plan.OffsetLine{Topic: topic, Partition: int32(n), Offset: &zero}})
+	edit(plan.Edit{Op: plan.Line, File: "replication-offset-checkpoint", Line: &plan.OffsetLine{Topic: topic, Partition: int32(n), Offset: &end}})
 	if _, err := os.Stat(filepath.Join(host, ".kafka_cleanshutdown")); err == nil {
-		edit(repair.Edit{Op: repair.Remove, File: ".kafka_cleanshutdown"})
+		edit(plan.Edit{Op: plan.Remove, File: ".kafka_cleanshutdown"})
 	}
-	a.Loses = []repair.PlanLoss{{From: end, To: end + 1000, HeldBy: []int32{}}}
+	a.Loses = []plan.PlanLoss{{From: end, To: end + 1000, HeldBy: []int32{}}}
 	p.Actions = append(p.Actions, a)
-	p.Promises = append(p.Promises, repair.Promise{Root: 0, Dir: dir, Partition: dir, LogStartOffset: 0, LogEndOffset: end, Epochs: epochs})
+	p.Promises = append(p.Promises, plan.Promise{Root: 0, Dir: dir, Partition: dir, LogStartOffset: 0, LogEndOffset: end, Epochs: epochs})
 }
 
 // transactionsRoot is a log directory in a folder of its own, of which tests may do what they

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // prepare performs the steps of a repair in place that need disk space, without changing any root. It returns the
@@ -89,7 +89,7 @@ func (x *run) beginBackup(r *root, written []*root) (*journal, error) {
 }
 
 // droppedInPlace describes where the backup keeps some dropped bytes.
-func (x *run) droppedInPlace(d *drop) repair.Dropped {
+func (x *run) droppedInPlace(d *drop) plan.Dropped {
 	dropped, at := d.told(), d.root.backup.path(oldFolder, d.file)
 	if t := x.l.target(d.root, d.file); t != nil && t.splice != nil {
 		at = d.root.backup.path(cutFolder, t.splice.savedName(d.file))
@@ -129,8 +129,8 @@ func folderSpace(folders, moves int) int64 {
 }
 
 // knownSum returns the SHA-256 of an input, or "".
-func knownSum(in *repair.PlanInput) string {
-	if in.SHA256 == repair.NotHashed {
+func knownSum(in *plan.PlanInput) string {
+	if in.SHA256 == plan.NotHashed {
 		return ""
 	}
 	return in.SHA256

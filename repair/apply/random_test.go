@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // TestRepairOfRandomDamage damages recordings in up to five places at once. Whatever is planned for them
@@ -65,7 +66,7 @@ func TestRepairOfRandomDamage(t *testing.T) {
 }
 
 // plannedFor is the plan for a folder; all is repair.BuildOptions.All.
-func plannedFor(t *testing.T, dir string, all bool) *repair.Plan {
+func plannedFor(t *testing.T, dir string, all bool) *plan.Plan {
 	t.Helper()
 	c, err := logdir.Discover([]string{dir}, logdir.Options{})
 	must(t, err)
@@ -77,7 +78,7 @@ func plannedFor(t *testing.T, dir string, all bool) *repair.Plan {
 }
 
 // confirmedInto confirms all actions of a plan, carries it out and returns the result's folder.
-func confirmedInto(t *testing.T, p *repair.Plan) string {
+func confirmedInto(t *testing.T, p *plan.Plan) string {
 	t.Helper()
 	for i := range p.Actions {
 		p.Actions[i].Confirmed = p.Actions[i].Confirm
@@ -89,7 +90,7 @@ func confirmedInto(t *testing.T, p *repair.Plan) string {
 }
 
 // batchesKept holds a result against the damaged inputs, and against the batches that the brokers had written.
-func batchesKept(t *testing.T, written map[string][]*rawBatch, p *repair.Plan, in, out string) {
+func batchesKept(t *testing.T, written map[string][]*rawBatch, p *plan.Plan, in, out string) {
 	t.Helper()
 	inputs, lost := logBytes(t, in), logBytes(t, filepath.Join(out, lostFound))
 	for _, list := range rawLogs(t, out) {
@@ -107,7 +108,7 @@ func batchesKept(t *testing.T, written map[string][]*rawBatch, p *repair.Plan, i
 			if !bytes.Contains(had, b.raw) || bytes.Contains(has, b.raw) {
 				continue
 			}
-			told := slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Root == x.Root && a.Dir == x.Dir && a.Confirm })
+			told := slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Root == x.Root && a.Dir == x.Dir && a.Confirm })
 			if kept := bytes.Contains(lost, b.raw); !kept || !told {
 				t.Errorf("%s: the whole batch at offset %d goes; in lost+found: %v, only if confirmed: %v", x.Dir, b.base, kept, told)
 			}

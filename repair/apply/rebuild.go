@@ -15,8 +15,8 @@ import (
 
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/rofs"
-	"kafsck/repair"
-	"kafsck/replica"
+	"kafsck/repair/plan"
+	"kafsck/replica/producers"
 	"kafsck/segment"
 )
 
@@ -52,7 +52,7 @@ func (x *run) rebuildAll(ctx context.Context) error {
 	var tasks []func() error
 	byDir := map[at][]*target{}
 	for _, t := range x.l.files {
-		if t.edit == nil || t.edit.Op != repair.Rebuild {
+		if t.edit == nil || t.edit.Op != plan.Rebuild {
 			continue
 		}
 		dir := at{t.root, parent(t.file)}
@@ -75,7 +75,7 @@ type derived struct {
 	handle writer
 	out    *bufio.Writer
 	index  *segment.IndexWriter
-	state  *replica.RebuildProducers
+	state  *producers.Rebuilder
 }
 
 // rebuildDir builds files of one partition directory. It goes through the segments in order and gives each to all files
@@ -172,9 +172,9 @@ func (x *run) begin(d *derived) (err error) {
 }
 
 // initialState loads the snapshot that a .snapshot or .txnindex starts from.
-func (x *run) initialState(t *target) (*replica.RebuildProducers, error) {
+func (x *run) initialState(t *target) (*producers.Rebuilder, error) {
 	if t.edit.Snapshot == "" {
-		return replica.NewRebuild(nil, 0)
+		return producers.NewRebuilder(nil, 0)
 	}
 	from, err := baseOf(t.edit.Snapshot)
 	if err != nil {
@@ -189,7 +189,7 @@ func (x *run) initialState(t *target) (*replica.RebuildProducers, error) {
 	if err != nil {
 		return nil, err
 	}
-	state, err := replica.NewRebuild(snapshot, from)
+	state, err := producers.NewRebuilder(snapshot, from)
 	if err != nil {
 		return nil, x.fail(t.name(), "it cannot be built: %v", err)
 	}

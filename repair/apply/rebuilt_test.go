@@ -12,11 +12,12 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 	"kafsck/repair"
+	"kafsck/repair/plan"
+	"kafsck/repair/rebuild"
 )
 
 // loseMetadata removes every copy of the cluster's state below a directory.
@@ -27,24 +28,24 @@ func loseMetadata(t testing.TB, dir string) {
 	removeGlob(t, dir, "*", "*", repair.MetadataDir)
 }
 
-func planMetadata(t testing.TB, copies, earlier string, controllers ...repair.Controller) *repair.Plan {
+func planMetadata(t testing.TB, copies, earlier string, controllers ...plan.Controller) *plan.Plan {
 	t.Helper()
 	opt := reinstateOptions(t, earlier)
 	opt.Kafka, opt.KafkaNamed = broker.Latest, true
-	p, err := repair.PlanMetadata(t.Context(), openIncident(t, copies), controllers, opt)
+	p, err := rebuild.Plan(t.Context(), openIncident(t, copies), controllers, opt)
 	must(t, err)
-	must(t, p.Confirm(string(repair.RebuildMetadata)))
+	must(t, p.Confirm(string(plan.RebuildMetadata)))
 	return p
 }
 
-func applyInPlace(t testing.TB, p *repair.Plan) {
+func applyInPlace(t testing.TB, p *plan.Plan) {
 	t.Helper()
 	_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
 	must(t, err)
 }
 
 // assignments returns the sorted replicas of each partition that exists, by topic name, topic id and number.
-func assignments(s *incident.ClusterState) map[string]string {
+func assignments(s *clusterstate.State) map[string]string {
 	out := map[string]string{}
 	for id, p := range s.Partitions {
 		if topic := s.Topics[id.Topic]; topic.RemovedAt < 0 {
@@ -69,7 +70,7 @@ func TestRebuiltMetadataAreTheRealOnes(t *testing.T) {
 			copies := unpackStage(t, stage[0], stage[1])
 			real := openIncident(t, copies).Clusters[0].State
 			loseMetadata(t, copies)
-			p := planMetadata(t, copies, "", repair.Controller{ID: 1}, repair.Controller{ID: 20}, repair.Controller{ID: 21})
+			p := planMetadata(t, copies, "", plan.Controller{ID: 1}, plan.Controller{ID: 20}, plan.Controller{ID: 21})
 			applyInPlace(t, p)
 
 			inc := openIncident(t, copies)
@@ -84,7 +85,7 @@ func TestRebuiltMetadataAreTheRealOnes(t *testing.T) {
 				}
 			}
 			for part := range inc.Partitions(t.Context()) {
-				listed := slices.ContainsFunc(p.Rebuilt.Truncated, func(s repair.Surplus) bool { return s.Topic == part.Topic && s.Partition == part.Number })
+				listed := slices.ContainsFunc(p.Rebuilt.Truncated, func(s plan.Surplus) bool { return s.Topic == part.Topic && s.Partition == part.Number })
 				for _, loss := range part.Losses {
 					if len(loss.Copies) > 0 && !listed && *loss.To > part.Ruling.LeaderCopy.Log.LogStartOffset {
 						t.Errorf("%s loses offsets from %d on, but the plan does not say so", part.Name, *loss.From)
@@ -119,14 +120,14 @@ func TestRebuildUsesOlderMetadata(t *testing.T) {
 	removeGlob(t, copies, "broker-[39]")
 	// An election that the older metadata lack makes them outdated.
 	must(t, os.WriteFile(filepath.Join(copies, "broker-1", "state-0", "leader-epoch-checkpoint"), []byte("0\n2\n0 0\n50 1000\n"), 0o644))
-	p := planMetadata(t, copies, earlier, repair.Controller{ID: 9, Listener: "CONTROLLER", Host: "localhost", Port: 9093})
+	p := planMetadata(t, copies, earlier, plan.Controller{ID: 9, Listener: "CONTROLLER", Host: "localhost", Port: 9093})
 	applyInPlace(t, p)
 
 	rebuilt := openIncident(t, copies).Clusters[0]
 	if got, want := assignments(rebuilt.State), assignments(real.State); !maps.Equal(got, want) || !slices.Equal(p.Rebuilt.AbsentBrokers, []int32{3}) {
 		t.Errorf("the replicas are %v, but were %v; absent: %v", got, want, p.Rebuilt.AbsentBrokers)
 	}
-	if got, want := rebuilt.Metadata.ACLs, real.Metadata.ACLs; len(want) == 0 || !maps.Equal(got, want) || slices.Contains(p.Rebuilt.NotRebuilt, repair.NoACLs) {
+	if got, want := rebuilt.Metadata.ACLs, real.Metadata.ACLs; len(want) == 0 || !maps.Equal(got, want) || slices.Contains(p.Rebuilt.NotRebuilt, plan.NoACLs) {
 		t.Errorf("the ACLs are %v, but were %v", got, want)
 	}
 	for _, c := range real.State.SettingsAt(clusterstate.Now) {
@@ -147,14 +148,14 @@ func TestRebuildRenamesStrays(t *testing.T) {
 	for _, dir := range glob(t, copies, "*", "*-stray") {
 		want[dir[:strings.LastIndexByte(dir, '.')]] = joinedLog(t, dir)
 	}
-	p := planMetadata(t, copies, "", repair.Controller{ID: 9})
+	p := planMetadata(t, copies, "", plan.Controller{ID: 9})
 	applyInPlace(t, p)
 	for dir, log := range want {
 		if !slices.Equal(joinedLog(t, dir), log) {
 			t.Errorf("%s has other batches than its -stray directory", dir)
 		}
 	}
-	if left := glob(t, copies, "*", "*-stray"); len(want) != 27 || len(left) > 0 || !slices.Contains(p.Rebuilt.NotRebuilt, repair.NoACLs) {
+	if left := glob(t, copies, "*", "*-stray"); len(want) != 27 || len(left) > 0 || !slices.Contains(p.Rebuilt.NotRebuilt, plan.NoACLs) {
 		t.Errorf("of %d directories, these are still set aside: %v; not rebuilt: %v", len(want), left, p.Rebuilt.NotRebuilt)
 	}
 	nothingWrong(t, copies, "orders")
@@ -166,7 +167,7 @@ func TestRebuildGivesTopicIDs(t *testing.T) {
 	t.Parallel()
 	copies := unpackStage(t, "zk-unclean-election", "stage-a")
 	removeGlob(t, copies, "*", "*", "partition.metadata")
-	applyInPlace(t, planMetadata(t, copies, "", repair.Controller{ID: 9}))
+	applyInPlace(t, planMetadata(t, copies, "", plan.Controller{ID: 9}))
 	inc, dirs := openIncident(t, copies), 0
 	for dir := range inc.Case.AllPartitions() {
 		if topic := inc.Clusters[0].State.Topics[dir.TopicID]; topic == nil || topic.Name != dir.Topic || dir.LogDir.Meta.Version != 1 {
@@ -185,13 +186,13 @@ func TestEditedMetadataAreVerified(t *testing.T) {
 	copies := unpackStage(t, "way-back", "separate/stopped")
 	loseMetadata(t, copies)
 	before := sumTree(t, copies)
-	for want, edit := range map[string]func(*repair.RebuiltTopic){
-		"do not have this partition": func(topic *repair.RebuiltTopic) { topic.ID[3]++ },
-		"do not assign":              func(topic *repair.RebuiltTopic) { topic.Partitions[0].Replicas[2] = 7 },
-		"is not above those":         func(topic *repair.RebuiltTopic) { topic.Partitions[0].LeaderEpoch = 1 },
+	for want, edit := range map[string]func(*plan.RebuiltTopic){
+		"do not have this partition": func(topic *plan.RebuiltTopic) { topic.ID[3]++ },
+		"do not assign":              func(topic *plan.RebuiltTopic) { topic.Partitions[0].Replicas[2] = 7 },
+		"is not above those":         func(topic *plan.RebuiltTopic) { topic.Partitions[0].LeaderEpoch = 1 },
 	} {
-		p := planMetadata(t, copies, "", repair.Controller{ID: 20})
-		edit(&p.Rebuilt.Topics[slices.IndexFunc(p.Rebuilt.Topics, func(topic repair.RebuiltTopic) bool { return topic.Name == "orders" })])
+		p := planMetadata(t, copies, "", plan.Controller{ID: 20})
+		edit(&p.Rebuilt.Topics[slices.IndexFunc(p.Rebuilt.Topics, func(topic plan.RebuiltTopic) bool { return topic.Name == "orders" })])
 		_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
 		if failed, ok := errors.AsType[*Failed](err); !ok || !strings.Contains(failed.What, want) {
 			t.Errorf("got %v, want a failure with %q", err, want)
@@ -206,10 +207,10 @@ func TestNewControllerStoppedInPlace(t *testing.T) {
 	t.Parallel()
 	copies := unpackStage(t, "zk-unclean-election", "stage-a")
 	before := sumTree(t, copies)
-	encoded, err := planMetadata(t, copies, "", repair.Controller{ID: 9}).Encode()
+	encoded, err := planMetadata(t, copies, "", plan.Controller{ID: 9}).Encode()
 	must(t, err)
 	run := func(sys system) error {
-		p, err := repair.Decode(encoded)
+		p, err := plan.Decode(encoded)
 		must(t, err)
 		_, err = Run(t.Context(), p, Options{InPlace: true, sys: sys})
 		return err

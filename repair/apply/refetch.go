@@ -14,7 +14,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // A refetch moves a log into the backup, like any original. With Options.Aside, its files then go on to another disk. At any
@@ -23,7 +23,7 @@ import (
 // partSuffix marks a copy that has not been verified yet.
 const partSuffix = ".part"
 
-func isRefetch(a *repair.Action) bool { return a.Kind == repair.Refetch }
+func isRefetch(a *plan.Action) bool { return a.Kind == plan.Refetch }
 
 // refetches reports whether the run moves a partition's directory out of a root.
 func (l *layout) refetches(r *root, partition string) bool {
@@ -32,7 +32,7 @@ func (l *layout) refetches(r *root, partition string) bool {
 
 // onlyRefetches reports whether every log either stays as it is or leaves its directory, so that verifyElections is all there is to verify.
 func (l *layout) onlyRefetches() bool {
-	return !slices.ContainsFunc(l.todo, func(a *repair.Action) bool { return !isRefetch(a) })
+	return !slices.ContainsFunc(l.todo, func(a *plan.Action) bool { return !isRefetch(a) })
 }
 
 // refuseUnasked refuses a refetch that nobody checks against the running cluster.
@@ -65,7 +65,7 @@ func (x *run) mayRefetch(list []*journal) error {
 
 // asideOf returns the folder on another disk for the logs that leave a root, or "".
 func (x *run) asideOf(r *root) string {
-	leavesRoot := func(a *repair.Action) bool { return isRefetch(a) && x.l.roots[a.Root] == r }
+	leavesRoot := func(a *plan.Action) bool { return isRefetch(a) && x.l.roots[a.Root] == r }
 	if x.opt.Aside == "" || !slices.ContainsFunc(x.l.todo, leavesRoot) {
 		return ""
 	}

@@ -12,6 +12,7 @@ import (
 
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // refetchCase is a log directory that has shut down cleanly, with a plan that moves its only partition aside.
@@ -21,8 +22,8 @@ func refetchCase(t *testing.T) *inPlaceCase {
 	must(t, os.WriteFile(filepath.Join(c.from, cleanerFile), []byte("0\n1\ntx-orders 0 10\n"), 0o644))
 	must(t, os.WriteFile(filepath.Join(c.from, cleanMarker), []byte(`{"version":0,"brokerEpoch":7}`), 0o644))
 	c.plan = handPlan(t, c.from)
-	c.plan.Actions = []repair.Action{{ID: "a1", Kind: repair.Refetch, Partition: "tx-orders-0", Dir: "tx-orders-0", Does: "moves", Why: "a test", Confirm: true, Confirmed: true,
-		Edits: []repair.Edit{{Op: repair.Remove, File: "tx-orders-0"}, {Op: repair.Remove, File: cleanerFile}, {Op: repair.Write, File: cleanMarker, Text: new("")}}}}
+	c.plan.Actions = []plan.Action{{ID: "a1", Kind: plan.Refetch, Partition: "tx-orders-0", Dir: "tx-orders-0", Does: "moves", Why: "a test", Confirm: true, Confirmed: true,
+		Edits: []plan.Edit{{Op: plan.Remove, File: "tx-orders-0"}, {Op: plan.Remove, File: cleanerFile}, {Op: plan.Write, File: cleanMarker, Text: new("")}}}}
 	c.old = sumTree(t, c.from)
 	return c
 }
@@ -104,14 +105,14 @@ func TestRefetchKeepsTheOriginalOfAWrongCopy(t *testing.T) {
 func TestRefetchRefusals(t *testing.T) {
 	t.Parallel()
 	c := refetchCase(t)
-	for want, change := range map[string]func(*repair.Action, *Options){
-		"--bootstrap-server": func(_ *repair.Action, o *Options) { o.MayRefetch = nil },
-		"another leader": func(_ *repair.Action, o *Options) {
+	for want, change := range map[string]func(*plan.Action, *Options){
+		"--bootstrap-server": func(_ *plan.Action, o *Options) { o.MayRefetch = nil },
+		"another leader": func(_ *plan.Action, o *Options) {
 			o.MayRefetch = func([]string) error { return errors.New("another leader") }
 		},
-		"is confirmed":         func(a *repair.Action, _ *Options) { a.Confirmed = false },
-		"it must be confirmed": func(a *repair.Action, _ *Options) { a.Confirm, a.Confirmed = false, false },
-		"may only remove":      func(a *repair.Action, _ *Options) { a.Edits = []repair.Edit{{Op: repair.Remove, File: metaName}} },
+		"is confirmed":         func(a *plan.Action, _ *Options) { a.Confirmed = false },
+		"it must be confirmed": func(a *plan.Action, _ *Options) { a.Confirm, a.Confirmed = false, false },
+		"may only remove":      func(a *plan.Action, _ *Options) { a.Edits = []plan.Edit{{Op: plan.Remove, File: metaName}} },
 	} {
 		root, p := c.fresh(t)
 		opt := refetchOptions("", quick{})

@@ -11,7 +11,7 @@ import (
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // TestLogIsRestored: where all that a broker wrote is still somewhere, the repair needs no word, and its log
@@ -25,23 +25,23 @@ func TestLogIsRestored(t *testing.T) {
 		name, dir string
 		segment   int
 		harm      func(batches [][]byte) [][]byte // nil batches: the file is gone
-		kind      repair.Kind
+		kind      plan.Kind
 	}{
-		{"neighbours changed places", "P1/orders-0", 100, turn(2), repair.Reorder},
-		{"where an epoch begins", "P1/orders-0", 100, turn(5), repair.Reorder},
-		{"at the log end", "P1/orders-0", 200, turn(8), repair.Reorder},
-		{"two pairs", "P1/orders-0", 0, func(b [][]byte) [][]byte { return turn(3)(turn(1)(b)) }, repair.Reorder},
-		{"markers of a compacted log", "C1t/b1/kvt-0", 0, turn(0), repair.Reorder},
-		{"a batch is missing", "R3/b2/orders-0", 100, func(b [][]byte) [][]byte { return slices.Delete(b, 4, 5) }, repair.TakeRange},
-		{"the first of a segment", "R3/b2/orders-0", 200, func(b [][]byte) [][]byte { return b[1:] }, repair.TakeRange},
-		{"a compacted segment is gone", "C1t/b2/kvt-0", 49, func([][]byte) [][]byte { return nil }, repair.TakeRange},
-		{"its last marker is gone", "C1t/b2/kvt-0", 100, func(b [][]byte) [][]byte { return b[:len(b)-1] }, repair.TakeRange},
-		{"an offset too high between holes", "C1t/b3/kvt-0", 0, func(b [][]byte) [][]byte { b[1][5] ^= 32; return b }, repair.TakeRange},
-		{"the first segment is emptied", "R3/b2/orders-0", 0, func(b [][]byte) [][]byte { return b[:0] }, repair.TakeRange},
-		{"the epoch of the last batch", "R3/b2/orders-0", 200, func(b [][]byte) [][]byte { b[9][13] ^= 4; return b }, repair.TakeRange},
-		{"only the offsets changed places", "R3/b2/orders-0", 0, func(b [][]byte) [][]byte { b[2][7], b[3][7] = b[3][7], b[2][7]; return b }, repair.TakeRange},
-		{"a write reached the wrong place", "R3s/b2/orders-0", 200, func(b [][]byte) [][]byte { copy(b[14:29], b[72:]); return b }, repair.TakeRange},
-		{"the cleaner's holes stay", "C1/b1/kv-0", 230, func(b [][]byte) [][]byte { return append(b, make([]byte, 99)) }, repair.CutTail},
+		{"neighbours changed places", "P1/orders-0", 100, turn(2), plan.Reorder},
+		{"where an epoch begins", "P1/orders-0", 100, turn(5), plan.Reorder},
+		{"at the log end", "P1/orders-0", 200, turn(8), plan.Reorder},
+		{"two pairs", "P1/orders-0", 0, func(b [][]byte) [][]byte { return turn(3)(turn(1)(b)) }, plan.Reorder},
+		{"markers of a compacted log", "C1t/b1/kvt-0", 0, turn(0), plan.Reorder},
+		{"a batch is missing", "R3/b2/orders-0", 100, func(b [][]byte) [][]byte { return slices.Delete(b, 4, 5) }, plan.TakeRange},
+		{"the first of a segment", "R3/b2/orders-0", 200, func(b [][]byte) [][]byte { return b[1:] }, plan.TakeRange},
+		{"a compacted segment is gone", "C1t/b2/kvt-0", 49, func([][]byte) [][]byte { return nil }, plan.TakeRange},
+		{"its last marker is gone", "C1t/b2/kvt-0", 100, func(b [][]byte) [][]byte { return b[:len(b)-1] }, plan.TakeRange},
+		{"an offset too high between holes", "C1t/b3/kvt-0", 0, func(b [][]byte) [][]byte { b[1][5] ^= 32; return b }, plan.TakeRange},
+		{"the first segment is emptied", "R3/b2/orders-0", 0, func(b [][]byte) [][]byte { return b[:0] }, plan.TakeRange},
+		{"the epoch of the last batch", "R3/b2/orders-0", 200, func(b [][]byte) [][]byte { b[9][13] ^= 4; return b }, plan.TakeRange},
+		{"only the offsets changed places", "R3/b2/orders-0", 0, func(b [][]byte) [][]byte { b[2][7], b[3][7] = b[3][7], b[2][7]; return b }, plan.TakeRange},
+		{"a write reached the wrong place", "R3s/b2/orders-0", 200, func(b [][]byte) [][]byte { copy(b[14:29], b[72:]); return b }, plan.TakeRange},
+		{"the cleaner's holes stay", "C1/b1/kv-0", 230, func(b [][]byte) [][]byte { return append(b, make([]byte, 99)) }, plan.CutTail},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			recording, _, _ := strings.Cut(c.dir, "/")

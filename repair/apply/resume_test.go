@@ -15,18 +15,20 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/carve"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 )
 
 // salvagePlan makes the plan of a salvage as each run of it does: of the copies in a folder, or of a
 // file, the batches of which are those of copies.
-func salvagePlan(t *testing.T, scan bool, copies, file string) *repair.Plan {
+func salvagePlan(t *testing.T, scan bool, copies, file string) *plan.Plan {
 	t.Helper()
 	c, err := logdir.Discover([]string{copies}, logdir.Options{})
 	must(t, err)
 	defer c.Close()
 	if !scan {
-		p, err := repair.Salvage(t.Context(), incident.Open(c, incident.Options{}), repair.SalvageOptions{Kafsck: "test", Now: time.Now()})
+		p, err := salvage.Salvage(t.Context(), incident.Open(c, incident.Options{}), salvage.SalvageOptions{Kafsck: "test", Now: time.Now()})
 		must(t, err)
 		return p
 	}
@@ -35,9 +37,9 @@ func salvagePlan(t *testing.T, scan bool, copies, file string) *repair.Plan {
 	defer f.Close()
 	info, err := f.Stat()
 	must(t, err)
-	found, err := repair.Carve(t.Context(), f, repair.CarveOptions{File: file, Size: info.Size(), Hash: true, Known: c})
+	found, err := carve.Carve(t.Context(), f, carve.CarveOptions{File: file, Size: info.Size(), Hash: true, Known: c})
 	must(t, err)
-	p, err := found.Plan(repair.CarvePlanOptions{Kafsck: "test", Kafka: broker.Latest, Now: time.Now()})
+	p, err := found.Plan(carve.CarvePlanOptions{Kafsck: "test", Kafka: broker.Latest, Now: time.Now()})
 	must(t, err)
 	return p
 }

@@ -22,7 +22,7 @@ import (
 	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
 	"kafsck/manifest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Names of the entries that are written beside the roots of a result.
@@ -70,7 +70,7 @@ type Options struct {
 	Progress func(done, total int64)
 
 	patchData rofs.FS                            // the last root of a patch
-	unlisted  []repair.PlanInput                 // further inputs of a patch; the record of the run leaves them out
+	unlisted  []plan.PlanInput                   // further inputs of a patch; the record of the run leaves them out
 	open      func(host string) (rofs.FS, error) // tests: how inputs are opened
 	sys       system                             // tests: in place of disk
 }
@@ -128,7 +128,7 @@ type run struct {
 	unread  map[at][]logdir.UnreadRange      // the ranges that verification did not read
 	asNewIn map[string]fs.FileInfo           // caches asNew by folder
 	starts  map[*root]*checkpoint.OffsetFile // caches logStartsBefore
-	effects map[at][]repair.Effect           // caches stated
+	effects map[at][]plan.Effect             // caches stated
 	read    int64
 	total   int64
 }
@@ -144,28 +144,28 @@ type run struct {
 //
 // The error is a *Refused (nothing was written), a *Failed, a *Stopped, or a failed read or
 // write before anything was made.
-func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
+func Run(ctx context.Context, p *plan.Plan, opt Options) (*Done, error) {
 	x := &run{opt: opt, sys: opt.sys, inPlace: opt.InPlace}
 	if x.sys == nil {
 		x.sys = disk{}
 	}
 	defer x.closeRoots()
 	var err error
-	complete := plan
+	complete := p
 	if opt.unlisted != nil {
-		complete = editable(plan)
-		complete.Inputs = slices.Concat(plan.Inputs, opt.unlisted)
+		complete = editable(p)
+		complete.Inputs = slices.Concat(p.Inputs, opt.unlisted)
 	}
 	x.l, err = newLayout(complete)
 	if err != nil {
 		return nil, err
 	}
 	switch {
-	case plan.FromBundles():
+	case p.FromBundles():
 		return nil, refused("this plan was made from bundles, so its directories are not on this machine. Write a patch for each broker with --patches DIR; nothing was written")
-	case plan.Patch != nil && opt.patchData == nil:
-		return nil, refused("this plan was taken out of %s. Give that file instead; nothing was written", plan.Patch.Name)
-	case plan.Patch != nil:
+	case p.Patch != nil && opt.patchData == nil:
+		return nil, refused("this plan was taken out of %s. Give that file instead; nothing was written", p.Patch.Name)
+	case p.Patch != nil:
 		x.l.roots[len(x.l.roots)-1].fsys = opt.patchData
 	}
 	for _, r := range x.l.roots {
@@ -176,7 +176,7 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 			r.fsys = opt.Fetched
 		}
 	}
-	x.done.Type, x.done.Version, x.done.Plan, x.done.Kafsck = "repair", repair.DoneVersion, plan, opt.Kafsck
+	x.done.Type, x.done.Version, x.done.Plan, x.done.Kafsck = "repair", plan.DoneVersion, p, opt.Kafsck
 	x.done.NotDone = append([]NotDone{}, x.l.left...)
 	for _, a := range x.l.todo {
 		x.done.Carried = append(x.done.Carried, a.ID)
@@ -456,7 +456,7 @@ func (x *run) writeLists() error {
 		entries = append(entries, manifest.Entry{Path: path.Join(lostFound, d.kept()), SHA256: d.sum})
 	}
 	if len(x.l.drops) > 0 {
-		if err := x.writeJSON(path.Join(lostFound, lostList), lostManifest{"lost+found", repair.DoneVersion, x.l.plan.ID, x.done.Dropped}, &entries); err != nil {
+		if err := x.writeJSON(path.Join(lostFound, lostList), lostManifest{"lost+found", plan.DoneVersion, x.l.plan.ID, x.done.Dropped}, &entries); err != nil {
 			return err
 		}
 	}

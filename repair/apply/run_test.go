@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"kafsck/manifest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestRun(t *testing.T) {
@@ -82,33 +82,33 @@ func checkSums(t *testing.T, out string) {
 func TestRefusals(t *testing.T) {
 	for _, x := range []struct {
 		name, want string
-		change     func(t *testing.T, root, out string, p *repair.Plan)
+		change     func(t *testing.T, root, out string, p *plan.Plan)
 	}{
-		{"OUT exists", "exists", func(t *testing.T, root, out string, p *repair.Plan) { must(t, os.Mkdir(out, 0o755)) }},
-		{"a file grew", "bytes instead of", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"OUT exists", "exists", func(t *testing.T, root, out string, p *plan.Plan) { must(t, os.Mkdir(out, 0o755)) }},
+		{"a file grew", "bytes instead of", func(t *testing.T, root, out string, p *plan.Plan) {
 			appendTo(t, filepath.Join(root, "tx-orders-0/leader-epoch-checkpoint"), "\n")
 		}},
-		{"a byte changed", "SHA-256 differs", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"a byte changed", "SHA-256 differs", func(t *testing.T, root, out string, p *plan.Plan) {
 			name := filepath.Join(root, "tx-orders-0/00000000000000000004.log")
 			b, err := os.ReadFile(name)
 			must(t, err)
 			b[len(b)-1] ^= 1
 			must(t, os.WriteFile(name, b, 0o644))
 		}},
-		{"a file is new", "it is new", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"a file is new", "it is new", func(t *testing.T, root, out string, p *plan.Plan) {
 			must(t, os.WriteFile(filepath.Join(root, "tx-orders-0/new"), nil, 0o644))
 		}},
-		{"a file went", "it is gone", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"a file went", "it is gone", func(t *testing.T, root, out string, p *plan.Plan) {
 			must(t, os.Remove(filepath.Join(root, "meta.properties")))
 		}},
-		{"a link", "symbolic link", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"a link", "symbolic link", func(t *testing.T, root, out string, p *plan.Plan) {
 			must(t, os.Symlink("/etc/passwd", filepath.Join(root, "tx-orders-0/x")))
 		}},
-		{"the root went", "does not exist", func(t *testing.T, root, out string, p *repair.Plan) { must(t, os.RemoveAll(root)) }},
-		{"nothing confirmed", "must be confirmed|none of the 1 actions", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Confirmed = false }},
-		{"a path out", "not a path below", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Edits[0].File = "../x" }},
-		{"a version", "version", func(t *testing.T, root, out string, p *repair.Plan) { p.Version = 9 }},
-		{"a stopped run", "--resume", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"the root went", "does not exist", func(t *testing.T, root, out string, p *plan.Plan) { must(t, os.RemoveAll(root)) }},
+		{"nothing confirmed", "must be confirmed|none of the 1 actions", func(t *testing.T, root, out string, p *plan.Plan) { p.Actions[0].Confirmed = false }},
+		{"a path out", "not a path below", func(t *testing.T, root, out string, p *plan.Plan) { p.Actions[0].Edits[0].File = "../x" }},
+		{"a version", "version", func(t *testing.T, root, out string, p *plan.Plan) { p.Version = 9 }},
+		{"a stopped run", "--resume", func(t *testing.T, root, out string, p *plan.Plan) {
 			must(t, os.MkdirAll(filepath.Join(filepath.Dir(out), ".OUT.kafsck-"+p.ID, "tx-orders-0"), 0o755))
 		}},
 	} {
@@ -161,25 +161,25 @@ func appendTo(t testing.TB, name, s string) {
 func TestBrokenPromises(t *testing.T) {
 	for _, x := range []struct {
 		name, want string
-		change     func(p *repair.Plan)
+		change     func(p *plan.Plan)
 	}{
-		{"log end", "should reach offset", func(p *repair.Plan) { p.Promises[0].LogEndOffset++ }},
-		{"epochs", "the epochs", func(p *repair.Plan) { p.Promises[0].Epochs = nil }},
-		{"no such log", "would find none", func(p *repair.Plan) {
-			p.Promises = append(p.Promises, repair.Promise{Dir: "tx-orders-7", Partition: "tx-orders-7"})
+		{"log end", "should reach offset", func(p *plan.Plan) { p.Promises[0].LogEndOffset++ }},
+		{"epochs", "the epochs", func(p *plan.Plan) { p.Promises[0].Epochs = nil }},
+		{"no such log", "would find none", func(p *plan.Plan) {
+			p.Promises = append(p.Promises, plan.Promise{Dir: "tx-orders-7", Partition: "tx-orders-7"})
 		}},
-		{"a batch cut in two", "middle of a batch|cannot be built|not a batch", func(p *repair.Plan) {
+		{"a batch cut in two", "middle of a batch|cannot be built|not a batch", func(p *plan.Plan) {
 			for i := range p.Actions[0].Edits {
-				if e := &p.Actions[0].Edits[i]; e.Op == repair.Compose {
+				if e := &p.Actions[0].Edits[i]; e.Op == plan.Compose {
 					e.Pieces[0].Length -= 7
 				}
 			}
 		}},
-		{"a broken line", "recovery-point-offset-checkpoint|would not start", func(p *repair.Plan) {
+		{"a broken line", "recovery-point-offset-checkpoint|would not start", func(p *plan.Plan) {
 			text := "0\n9\n"
 			for i := range p.Actions[0].Edits {
 				if e := &p.Actions[0].Edits[i]; e.File == "recovery-point-offset-checkpoint" {
-					*e = repair.Edit{Op: repair.Write, File: e.File, Text: &text}
+					*e = plan.Edit{Op: plan.Write, File: e.File, Text: &text}
 				}
 			}
 		}},
@@ -214,7 +214,7 @@ func TestBrokenPromises(t *testing.T) {
 
 // everyBatch: every byte of a .log of the result is that of an input's batch, and every batch
 // of the inputs is in the result or in lost+found.
-func everyBatch(t *testing.T, p *repair.Plan, out string) {
+func everyBatch(t *testing.T, p *plan.Plan, out string) {
 	t.Helper()
 	batches := func(dir string, skip func(string) bool) map[string]int {
 		all := map[string]int{}

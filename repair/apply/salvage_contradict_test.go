@@ -6,7 +6,8 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 )
 
 // TestSalvageOfContradictions: batches of one copy that have the same offsets, or claim more than they can have. Which
@@ -84,7 +85,7 @@ func TestSalvageOfContradictions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := logtest.Dir(t, c.text)
-			p, out := salvaged(t, dir, repair.SalvageOptions{})
+			p, out := salvaged(t, dir, salvage.SalvageOptions{})
 			if got := contradictions(p); got != c.want {
 				t.Errorf("\ngot  %s\nwant %s\n%s", got, c.want, tellSalvage(&p.Salvaged.Partitions[0]))
 			}
@@ -94,7 +95,7 @@ func TestSalvageOfContradictions(t *testing.T) {
 }
 
 // contradictions is what became of each partition, and what is told of batches that contradict others.
-func contradictions(p *repair.Plan) string {
+func contradictions(p *plan.Plan) string {
 	span := func(from, to int64) string { return fmt.Sprintf("%d–%d", from, to-1) }
 	var all []string
 	for i := range p.Salvaged.Partitions {
@@ -136,7 +137,7 @@ func contradictions(p *repair.Plan) string {
 		}
 		for _, a := range p.Actions {
 			for _, e := range a.Edits {
-				if e.Op == repair.Keep && strings.HasPrefix(e.Kept.Why, "the result has ") {
+				if e.Op == plan.Keep && strings.HasPrefix(e.Kept.Why, "the result has ") {
 					tell("lost+found: %s", e.Kept.Why)
 				}
 			}

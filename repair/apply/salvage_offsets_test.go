@@ -10,7 +10,8 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 )
 
 // TestSalvageOfWrongOffsets: no checksum covers the offset of a batch or a message. What something bears
@@ -108,7 +109,7 @@ func TestSalvageOfWrongOffsets(t *testing.T) {
 				}
 				must(t, os.WriteFile(strings.TrimSuffix(log, ".log")+".index", index, 0o644))
 			}
-			p, out := salvaged(t, dir, repair.SalvageOptions{})
+			p, out := salvaged(t, dir, salvage.SalvageOptions{})
 			if got := offsetsOf(t, p, out); got != c.want {
 				t.Errorf("\ngot  %s\nwant %s\n%s", got, c.want, tellSalvage(&p.Salvaged.Partitions[0]))
 			}
@@ -117,7 +118,7 @@ func TestSalvageOfWrongOffsets(t *testing.T) {
 }
 
 // offsetsOf is what became of the offsets of a salvaged partition.
-func offsetsOf(t *testing.T, p *repair.Plan, out string) string {
+func offsetsOf(t *testing.T, p *plan.Plan, out string) string {
 	t.Helper()
 	s := &p.Salvaged.Partitions[0]
 	span := func(from, to int64) string {
@@ -150,7 +151,7 @@ func offsetsOf(t *testing.T, p *repair.Plan, out string) string {
 	}
 	for _, a := range p.Actions {
 		for _, e := range a.Edits {
-			if e.Op != repair.Keep {
+			if e.Op != plan.Keep {
 				continue
 			}
 			at, why := "?", "other"
@@ -198,7 +199,7 @@ func TestSalvageOfWrongEpochs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p, out := salvaged(t, logtest.Dir(t, c.text), repair.SalvageOptions{})
+			p, out := salvaged(t, logtest.Dir(t, c.text), salvage.SalvageOptions{})
 			s := &p.Salvaged.Partitions[0]
 			if got := fmt.Sprint(offsetsOf(t, p, out), " ", s.Epochs); got != c.want {
 				t.Errorf("\ngot  %s\nwant %s\n%s", got, c.want, tellSalvage(s))

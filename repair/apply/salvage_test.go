@@ -18,7 +18,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 )
 
 // rawBatch is a batch of a .log as brokers wrote it, found by its length field alone.
@@ -107,7 +108,7 @@ func harm(t *testing.T, random *rand.Rand, logs map[string][]*rawBatch, times in
 }
 
 // salvaged carries a salvage of a folder out, and returns the plan and the result's folder.
-func salvaged(t *testing.T, dir string, opt repair.SalvageOptions) (*repair.Plan, string) {
+func salvaged(t *testing.T, dir string, opt salvage.SalvageOptions) (*plan.Plan, string) {
 	t.Helper()
 	c, err := logdir.Discover([]string{dir}, logdir.Options{})
 	must(t, err)
@@ -117,14 +118,14 @@ func salvaged(t *testing.T, dir string, opt repair.SalvageOptions) (*repair.Plan
 	if len(inc.Clusters) == 1 {
 		opt.Kafka, _ = inc.Clusters[0].ReleaseFor(opt.Kafka, false)
 	}
-	p, err := repair.Salvage(t.Context(), inc, opt)
+	p, err := salvage.Salvage(t.Context(), inc, opt)
 	must(t, err)
 	if len(p.Actions) == 0 {
 		return p, ""
 	}
 	b, err := p.Encode()
 	must(t, err)
-	again, err := repair.Decode(b)
+	again, err := plan.Decode(b)
 	must(t, err)
 	out := filepath.Join(t.TempDir(), "OUT")
 	_, err = Run(t.Context(), again, Options{Out: out, sys: quick{}})
@@ -224,7 +225,7 @@ func nothingLost(t *testing.T, round string, logs map[string][]*rawBatch, out st
 
 func judgeSalvage(t *testing.T, name, round, dir string, logs map[string][]*rawBatch) {
 	t.Helper()
-	p, out := salvaged(t, dir, repair.SalvageOptions{})
+	p, out := salvaged(t, dir, salvage.SalvageOptions{})
 	if home := os.Getenv("KAFSCK_SALVAGE_KEEP"); home != "" { // a folder for the inputs that failed
 		defer func() {
 			if at := filepath.Join(home, fmt.Sprint(name, "-", strings.ReplaceAll(round, " ", "-"))); t.Failed() {
@@ -294,7 +295,7 @@ func sameButCleaned(a, b []byte) bool {
 
 // unseen: the batch has a wrong offset, and no copy holds it whole. In a log with holes an offset that is
 // still in order contradicts nothing, and no checksum covers it (bytes 0 to 8 of a header): nobody can tell.
-func unseen(raw []byte, held map[string]bool, dir string, s *repair.SalvagedPartition, logs map[string][]*rawBatch) bool {
+func unseen(raw []byte, held map[string]bool, dir string, s *plan.SalvagedPartition, logs map[string][]*rawBatch) bool {
 	for i := range s.Copies {
 		for _, b := range logs[filepath.Join(dir, filepath.FromSlash(s.Copies[i].Dir))] {
 			if b.bad && !held[string(b.raw)] && len(b.raw) == len(raw) && bytes.Equal(b.raw[8:], raw[8:]) {
@@ -306,20 +307,20 @@ func unseen(raw []byte, held map[string]bool, dir string, s *repair.SalvagedPart
 }
 
 // tailTold: the end of the chosen copy is damaged, and the result says that it is another one's.
-func tailTold(s *repair.SalvagedPartition) bool {
+func tailTold(s *plan.SalvagedPartition) bool {
 	return slices.ContainsFunc(s.Notes, func(n string) bool { return strings.HasPrefix(n, "after offset ") })
 }
 
 // told: the gap list says that a copy has something there that nothing ties to the line. Where two
 // lines meet again (KIP-279, and before leader epochs), a batch that both have counts as the other one's once the damage has
 // taken what shows that they met.
-func told(s *repair.SalvagedPartition, offset int64, met bool) bool {
-	return slices.ContainsFunc(s.Gaps, func(g repair.Gap) bool {
-		return g.From <= offset && offset < g.To && (g.Why == repair.GapUnproven || met && slices.Contains(g.Has, repair.HasOther))
+func told(s *plan.SalvagedPartition, offset int64, met bool) bool {
+	return slices.ContainsFunc(s.Gaps, func(g plan.Gap) bool {
+		return g.From <= offset && offset < g.To && (g.Why == plan.GapUnproven || met && slices.Contains(g.Has, plan.HasOther))
 	})
 }
 
-func tellSalvage(s *repair.SalvagedPartition) string {
+func tellSalvage(s *plan.SalvagedPartition) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "  %s [%d, %d): %s\n", s.Partition, s.LogStartOffset, s.LogEndOffset, s.Why)
 	for _, c := range s.Copies {
@@ -332,7 +333,7 @@ func tellSalvage(s *repair.SalvagedPartition) string {
 }
 
 // brokenPlan is the plan of a salvage of two damaged replicas.
-func brokenPlan(t *testing.T) (dir string, p *repair.Plan) {
+func brokenPlan(t *testing.T) (dir string, p *plan.Plan) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "copies")
 	must(t, os.CopyFS(dir, os.DirFS(fixture.Unpack(t, "unclean-election/stage-c"))))
@@ -348,7 +349,7 @@ func brokenPlan(t *testing.T) (dir string, p *repair.Plan) {
 	c, err := logdir.Discover([]string{dir}, logdir.Options{})
 	must(t, err)
 	defer c.Close()
-	p, err = repair.Salvage(t.Context(), incident.Open(c, incident.Options{}), repair.SalvageOptions{Kafsck: "test", Now: time.Unix(1700000000, 0)})
+	p, err = salvage.Salvage(t.Context(), incident.Open(c, incident.Options{}), salvage.SalvageOptions{Kafsck: "test", Now: time.Unix(1700000000, 0)})
 	must(t, err)
 	return dir, p
 }
@@ -394,7 +395,7 @@ func TestSalvageStoppedAfterEveryOperation(t *testing.T) {
 func TestSalvageRefusals(t *testing.T) {
 	dir, p := brokenPlan(t)
 	home := t.TempDir()
-	refuse := func(what string, p *repair.Plan, opt Options) {
+	refuse := func(what string, p *plan.Plan, opt Options) {
 		t.Helper()
 		opt.sys = quick{}
 		_, err := Run(t.Context(), p, opt)
@@ -406,18 +407,18 @@ func TestSalvageRefusals(t *testing.T) {
 	refuse("exists", p, Options{Out: filepath.Join(home, "there")})
 	refuse("inside", p, Options{Out: filepath.Join(dir, "broker-1", "out")})
 	refuse("in place", p, Options{InPlace: true})
-	edited := func(change func(*repair.Plan)) *repair.Plan {
+	edited := func(change func(*plan.Plan)) *plan.Plan {
 		b, err := p.Encode()
 		must(t, err)
-		again, err := repair.Decode(b)
+		again, err := plan.Decode(b)
 		must(t, err)
 		change(again)
 		return again
 	}
-	keep := func(p *repair.Plan) *repair.Edit {
+	keep := func(p *plan.Plan) *plan.Edit {
 		for i := range p.Actions {
 			for k := range p.Actions[i].Edits {
-				if e := &p.Actions[i].Edits[k]; e.Op == repair.Keep {
+				if e := &p.Actions[i].Edits[k]; e.Op == plan.Keep {
 					return e
 				}
 			}
@@ -425,25 +426,25 @@ func TestSalvageRefusals(t *testing.T) {
 		t.Fatal("the plan keeps nothing")
 		return nil
 	}
-	fresh := func(p *repair.Plan) *repair.Root {
-		i := slices.IndexFunc(p.Roots, func(r repair.Root) bool { return r.New })
+	fresh := func(p *plan.Plan) *plan.Root {
+		i := slices.IndexFunc(p.Roots, func(r plan.Root) bool { return r.New })
 		return &p.Roots[i]
 	}
-	for what, change := range map[string]func(*repair.Plan){
-		"kept elsewhere":      func(p *repair.Plan) { keep(p).File = "../x" },
-		"kept beyond the end": func(p *repair.Plan) { keep(p).Pieces[0].Length = 1 << 40 },
-		"kept without a why":  func(p *repair.Plan) { keep(p).Kept.Why = "" },
-		"kept twice":          func(p *repair.Plan) { a := &p.Actions[0]; a.Edits = append(a.Edits, *keep(p)) },
-		"kept of the new root": func(p *repair.Plan) {
-			keep(p).Pieces[0].Root = slices.IndexFunc(p.Roots, func(r repair.Root) bool { return r.New })
+	for what, change := range map[string]func(*plan.Plan){
+		"kept elsewhere":      func(p *plan.Plan) { keep(p).File = "../x" },
+		"kept beyond the end": func(p *plan.Plan) { keep(p).Pieces[0].Length = 1 << 40 },
+		"kept without a why":  func(p *plan.Plan) { keep(p).Kept.Why = "" },
+		"kept twice":          func(p *plan.Plan) { a := &p.Actions[0]; a.Edits = append(a.Edits, *keep(p)) },
+		"kept of the new root": func(p *plan.Plan) {
+			keep(p).Pieces[0].Root = slices.IndexFunc(p.Roots, func(r plan.Root) bool { return r.New })
 		},
-		"a path":      func(p *repair.Plan) { fresh(p).Path = dir },
-		"a source":    func(p *repair.Plan) { fresh(p).Source = true },
-		"no new root": func(p *repair.Plan) { fresh(p).New = false },
-		"an input of it": func(p *repair.Plan) {
-			p.Inputs[0].Root = slices.IndexFunc(p.Roots, func(r repair.Root) bool { return r.New })
+		"a path":      func(p *plan.Plan) { fresh(p).Path = dir },
+		"a source":    func(p *plan.Plan) { fresh(p).Source = true },
+		"no new root": func(p *plan.Plan) { fresh(p).New = false },
+		"an input of it": func(p *plan.Plan) {
+			p.Inputs[0].Root = slices.IndexFunc(p.Roots, func(r plan.Root) bool { return r.New })
 		},
-		"a name of ours": func(p *repair.Plan) { fresh(p).Name = "gaps.json" },
+		"a name of ours": func(p *plan.Plan) { fresh(p).Name = "gaps.json" },
 	} {
 		refuse(what, edited(change), Options{Out: filepath.Join(home, "edited")})
 	}
@@ -502,7 +503,7 @@ func TestSalvageOfManyHoles(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(at, fmt.Sprintf("%020d.log", 0)), log, 0o644))
 		i++
 	}
-	p, out := salvaged(t, dir, repair.SalvageOptions{})
+	p, out := salvaged(t, dir, salvage.SalvageOptions{})
 	s := &p.Salvaged.Partitions[0]
 	gaps, missing := p.Salvaged.Gaps()
 	want := n / 30

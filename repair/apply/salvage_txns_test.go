@@ -7,7 +7,7 @@ import (
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/salvage"
 )
 
 // TestSalvageWithoutMarker: an ABORT marker that no copy has whole leaves aborted records that read as committed, and
@@ -15,7 +15,7 @@ import (
 func TestSalvageWithoutMarker(t *testing.T) {
 	root := fixture.Unpack(t, "base/B1")
 	flip(t, filepath.Join(root, "tx-0", "00000000000000000100.log"), 3078)
-	p, _ := salvaged(t, root, repair.SalvageOptions{})
+	p, _ := salvaged(t, root, salvage.SalvageOptions{})
 	told := 0
 	for i := range p.Salvaged.Partitions {
 		s := &p.Salvaged.Partitions[i]
@@ -50,7 +50,7 @@ func TestSalvageOfTransactions(t *testing.T) {
 		"another batch is lost": {"broker 1 " + head + "damage batch=6 field=crc flip=1\n", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p, _ := salvaged(t, logtest.Dir(t, c.text), repair.SalvageOptions{})
+			p, _ := salvaged(t, logtest.Dir(t, c.text), salvage.SalvageOptions{})
 			s := &p.Salvaged.Partitions[0]
 			was := ""
 			for _, x := range s.Transactions {

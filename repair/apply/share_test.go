@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // sharing is a disk on which Clone does what it is told to: nil makes a plain copy, as the blocks
@@ -86,9 +86,9 @@ func TestShared(t *testing.T) {
 
 // rootOf is a root with these files, for linkable.
 func rootOf(index int, files map[string]string) *root {
-	r := &root{index: index, inputs: map[string]*repair.PlanInput{}}
+	r := &root{index: index, inputs: map[string]*plan.PlanInput{}}
 	for name := range files {
-		r.inputs[name] = &repair.PlanInput{}
+		r.inputs[name] = &plan.PlanInput{}
 	}
 	return r
 }

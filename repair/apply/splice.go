@@ -9,7 +9,7 @@ import (
 	"path"
 
 	"kafsck/internal/files/rofs"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // splice replaces Old bytes at a position of a segment by New ones. It either reaches the end of the file, or keeps
@@ -26,14 +26,14 @@ type splice struct {
 
 // spliceOf returns the splice that turns the original of a .log into t, with the pieces of its new bytes. It returns
 // nil if there is no original.
-func spliceOf(t *target) (*splice, []repair.Piece) {
+func spliceOf(t *target) (*splice, []plan.Piece) {
 	in := t.root.inputs[t.file]
-	recomposesSegment := in != nil && t.edit.Op == repair.Compose && path.Ext(t.file) == ".log"
+	recomposesSegment := in != nil && t.edit.Op == plan.Compose && path.Ext(t.file) == ".log"
 	if !recomposesSegment || t.edit.Stamp != nil {
 		return nil, nil
 	}
 	pieces, from, to := t.edit.Pieces, int64(0), t.size
-	liesAt := func(p repair.Piece, position int64) bool {
+	liesAt := func(p plan.Piece, position int64) bool {
 		return p.Root == in.Root && p.File == in.File && p.Position == position
 	}
 	for len(pieces) > 0 && liesAt(pieces[0], from) {
@@ -67,7 +67,7 @@ func (x *run) stageSplice(ctx context.Context, t *target) (bool, error) {
 	}
 	saved := t.root.backup.path(cutFolder, s.savedName(t.file))
 	var err error
-	s.oldSum, s.oldStored, err = x.writePieces(ctx, saved, []repair.Piece{{Root: t.root.index, File: t.file, Position: s.At, Length: s.Old}}, nil, info)
+	s.oldSum, s.oldStored, err = x.writePieces(ctx, saved, []plan.Piece{{Root: t.root.index, File: t.file, Position: s.At, Length: s.Old}}, nil, info)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Op == "read" {
 		return false, x.sys.Remove(saved) // a bad sector: a new file avoids it, and the original is kept as it is
 	}

@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"kafsck/batch"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Positions in the header of a batch. The CRC covers the producer id, but not the leader epoch.
@@ -21,12 +21,12 @@ const (
 
 // stamper changes the headers of a piece's batches while its bytes are read in order.
 type stamper struct {
-	repair.Stamp
+	plan.Stamp
 	next, end int64 // positions in the input: of the next batch, and of the end of the piece
 }
 
 // newStamper returns nil if there is no stamp.
-func newStamper(stamp *repair.Stamp, p repair.Piece) *stamper {
+func newStamper(stamp *plan.Stamp, p plan.Piece) *stamper {
 	if stamp == nil {
 		return nil
 	}

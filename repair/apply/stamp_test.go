@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // stamped returns a log in which every batch of format 2 has a stamp, and a CRC that was computed from all its bytes.
-func stamped(log []byte, s repair.Stamp) []byte {
+func stamped(log []byte, s plan.Stamp) []byte {
 	be := binary.BigEndian
 	log = slices.Clone(log)
 	for _, b := range split(log) {
@@ -43,10 +43,10 @@ func TestStampInAnyChunks(t *testing.T) {
 		t.Fatal("the recording lacks a message format")
 	}
 	log := slices.Concat(byMagic[2], byMagic[0], byMagic[1], joinedLog(t, unpackStage(t, "way-back", "stray/stray/broker-1"), "orders-0.*"), byMagic[0])
-	stamp := repair.Stamp{LeaderEpoch: 0x01020304, AddToProducerID: 1<<40 + 255}
+	stamp := plan.Stamp{LeaderEpoch: 0x01020304, AddToProducerID: 1<<40 + 255}
 	want := stamped(log, stamp)
 	for size := 1; size < 100; size++ {
-		s := newStamper(&stamp, repair.Piece{Length: int64(len(log))})
+		s := newStamper(&stamp, plan.Piece{Length: int64(len(log))})
 		got := slices.Clone(log)
 		for at := 0; at < len(got); at += size {
 			must(t, s.stamp(bytes.NewReader(log), got[at:min(at+size, len(got))], int64(at)))

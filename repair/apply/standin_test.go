@@ -13,6 +13,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // kafkaRefuses reports whether a directory has a meta.properties on which no node starts.
@@ -39,12 +40,12 @@ func TestNoNodeStartsOnAHalfChangedDirectory(t *testing.T) {
 			if meta != "" {
 				must(t, os.WriteFile(filepath.Join(from, metaName), []byte(meta), 0o644))
 			}
-			edits := []repair.Edit{{Op: repair.Rename, File: "old.name", To: "new.name"}}
+			edits := []plan.Edit{{Op: plan.Rename, File: "old.name", To: "new.name"}}
 			if !strings.HasPrefix(meta, old) {
-				edits = append(edits, repair.Edit{Op: repair.Write, File: metaName, Text: new(valid)})
+				edits = append(edits, plan.Edit{Op: plan.Write, File: metaName, Text: new(valid)})
 			}
 			c := &inPlaceCase{from: from, plan: handPlan(t, from), old: sumTree(t, from)}
-			c.plan.Actions = []repair.Action{{ID: "a1", Kind: repair.MoveAside, Findings: []string{}, Does: "x", Why: "y", Loses: []repair.PlanLoss{}, Edits: edits}}
+			c.plan.Actions = []plan.Action{{ID: "a1", Kind: plan.MoveAside, Findings: []string{}, Does: "x", Why: "y", Loses: []plan.PlanLoss{}, Edits: edits}}
 			root, p := c.fresh(t)
 			counted := &dying{system: quick{}, left: math.MaxInt32}
 			_, err := Run(t.Context(), p, Options{InPlace: true, sys: counted})

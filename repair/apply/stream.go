@@ -10,7 +10,7 @@ import (
 	"io/fs"
 	"os"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // chunk is the read size. It is small enough for the data to stay in a core's cache while they are hashed and written.
@@ -34,7 +34,7 @@ func sumOf(ctx context.Context, path string) (string, error) {
 }
 
 // sumOfInput returns the SHA-256 of an input from a position on.
-func (x *run) sumOfInput(ctx context.Context, in *repair.PlanInput, from int64) (string, error) {
+func (x *run) sumOfInput(ctx context.Context, in *plan.PlanInput, from int64) (string, error) {
 	f, err := x.l.roots[in.Root].open(in.File)
 	if err != nil {
 		return "", err
@@ -80,7 +80,7 @@ func (s *stoppable) Read(p []byte) (int, error) {
 
 // writePieces creates a file from pieces of the inputs. Unless as is nil, the file gets its owner, mode and time. It
 // returns the file's SHA-256 and the number of its bytes that occupy disk space.
-func (x *run) writePieces(ctx context.Context, at string, pieces []repair.Piece, stamp *repair.Stamp, as fs.FileInfo) (sum string, stored int64, err error) {
+func (x *run) writePieces(ctx context.Context, at string, pieces []plan.Piece, stamp *plan.Stamp, as fs.FileInfo) (sum string, stored int64, err error) {
 	f, err := x.sys.Create(at)
 	if err != nil {
 		return "", 0, err
@@ -97,7 +97,7 @@ func (x *run) writePieces(ctx context.Context, at string, pieces []repair.Piece,
 }
 
 // readPieces sends bytes of the inputs to w. stamp may be nil.
-func (x *run) readPieces(ctx context.Context, w io.Writer, pieces []repair.Piece, stamp *repair.Stamp) error {
+func (x *run) readPieces(ctx context.Context, w io.Writer, pieces []plan.Piece, stamp *plan.Stamp) error {
 	for _, p := range pieces {
 		if err := x.readPiece(ctx, w, p, newStamper(stamp, p)); err != nil {
 			return err
@@ -106,7 +106,7 @@ func (x *run) readPieces(ctx context.Context, w io.Writer, pieces []repair.Piece
 	return nil
 }
 
-func (x *run) readPiece(ctx context.Context, w io.Writer, p repair.Piece, s *stamper) error {
+func (x *run) readPiece(ctx context.Context, w io.Writer, p plan.Piece, s *stamper) error {
 	f, err := x.l.roots[p.Root].open(p.File)
 	if err != nil {
 		return err

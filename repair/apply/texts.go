@@ -8,13 +8,13 @@ import (
 	"slices"
 
 	"kafsck/internal/files/rofs"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // writeTexts writes the files whose full text is in the plan.
 func (x *run) writeTexts(ctx context.Context) error {
 	for _, t := range x.l.files {
-		if t.edit == nil || !slices.Contains([]repair.Op{repair.Write, repair.Line, repair.Generate, repair.WriteMetadata}, t.edit.Op) {
+		if t.edit == nil || !slices.Contains([]plan.Op{plan.Write, plan.Line, plan.Generate, plan.WriteMetadata}, t.edit.Op) {
 			continue
 		}
 		text, err := x.text(t)
@@ -39,13 +39,13 @@ func (x *run) writeTexts(ctx context.Context) error {
 
 // text returns the content of a file for which the plan has the full text or line edits.
 func (x *run) text(t *target) ([]byte, error) {
-	if t.edit.Op == repair.Write {
+	if t.edit.Op == plan.Write {
 		return []byte(*t.edit.Text), nil
 	}
-	if t.edit.Op == repair.WriteMetadata {
+	if t.edit.Op == plan.WriteMetadata {
 		return x.l.plan.MetadataContent(path.Base(t.file)), nil
 	}
-	if t.edit.Op == repair.Generate {
+	if t.edit.Op == plan.Generate {
 		var log []byte
 		for i := range t.edit.Batches {
 			log = t.edit.Batches[i].Append(log)
@@ -58,12 +58,12 @@ func (x *run) text(t *target) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if in.SHA256 != repair.NotHashed && sumOfBytes(b) != in.SHA256 {
+		if in.SHA256 != plan.NotHashed && sumOfBytes(b) != in.SHA256 {
 			return nil, changed(t.root, t.file, "its SHA-256 differs")
 		}
 		old = b
 	}
-	text, err := repair.EditLines(old, t.lines)
+	text, err := plan.EditLines(old, t.lines)
 	if err != nil {
 		return nil, nonsense("%s: %v", t.name(), err)
 	}

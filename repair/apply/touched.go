@@ -7,13 +7,14 @@ import (
 
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // touched maps each existing partition directory of a written root to the first action that changes one of its files or
 // checkpoint lines.
-func (l *layout) touched(r *root) map[string]*repair.Action {
-	dirs := map[string]*repair.Action{}
-	note := func(a *repair.Action, dir string) {
+func (l *layout) touched(r *root) map[string]*plan.Action {
+	dirs := map[string]*plan.Action{}
+	note := func(a *plan.Action, dir string) {
 		if _, err := logdir.ParseDirName(dir); err == nil && dirs[dir] == nil && l.anyAt(r, dir) {
 			dirs[dir] = a
 		}
@@ -25,8 +26,8 @@ func (l *layout) touched(r *root) map[string]*repair.Action {
 		for i := range a.Edits {
 			e := &a.Edits[i]
 			switch e.Op {
-			case repair.Keep:
-			case repair.Line:
+			case plan.Keep:
+			case plan.Line:
 				if e.Line != nil {
 					note(a, e.Line.Dir())
 				}
@@ -45,8 +46,8 @@ func (l *layout) touched(r *root) map[string]*repair.Action {
 // restoresMetadata reports whether the entire metadata log of a root is replaced. That log is not a partition and has
 // no promise, but the result's findings and broker start are verified as usual.
 func (l *layout) restoresMetadata(r *root) bool {
-	return slices.ContainsFunc(l.todo, func(a *repair.Action) bool {
-		return a.Root == r.index && (a.Kind == repair.RestoreMetadata || a.Kind == repair.RebuildMetadata)
+	return slices.ContainsFunc(l.todo, func(a *plan.Action) bool {
+		return a.Root == r.index && (a.Kind == plan.RestoreMetadata || a.Kind == plan.RebuildMetadata)
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // The consequences that unchanged names in a refusal, one for each operation that calls it.
@@ -303,7 +304,7 @@ func (j *journal) forgetMetadataLog() {
 	}
 	j.Folders = slices.DeleteFunc(j.Folders, inside)
 	j.Stays = slices.DeleteFunc(j.Stays, func(s stay) bool { return inside(s.File) })
-	j.Closed = slices.DeleteFunc(j.Closed, func(c repair.ClosedSegments) bool { return inside(c.Before) })
+	j.Closed = slices.DeleteFunc(j.Closed, func(c plan.ClosedSegments) bool { return inside(c.Before) })
 }
 
 // differs describes how a file has changed, or returns "" if it has not. The broker's lock file is never opened,

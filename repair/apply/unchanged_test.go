@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // repaired is a root that was repaired in place: a log of its partition tx-orders-0 is cut, and
@@ -208,8 +208,8 @@ func TestOneOfTwoBackupsIsGone(t *testing.T) {
 	p := handPlan(t, one, two)
 	p.Roots[1].Source = false
 	for i, file := range []string{"old.name", "old.name"} {
-		p.Actions = append(p.Actions, repair.Action{ID: fmt.Sprint("a", i+1), Kind: repair.MoveAside, Root: i, Findings: []string{}, Does: "x", Why: "y", Loses: []repair.PlanLoss{},
-			Edits: []repair.Edit{{Op: repair.Remove, File: file}, {Op: repair.Write, File: "made-0/leader-epoch-checkpoint", Text: &text}}})
+		p.Actions = append(p.Actions, plan.Action{ID: fmt.Sprint("a", i+1), Kind: plan.MoveAside, Root: i, Findings: []string{}, Does: "x", Why: "y", Loses: []plan.PlanLoss{},
+			Edits: []plan.Edit{{Op: plan.Remove, File: file}, {Op: plan.Write, File: "made-0/leader-epoch-checkpoint", Text: &text}}})
 	}
 	old := [2]map[string]string{sumTree(t, one), sumTree(t, two)}
 	for _, stop := range []bool{true, false} {

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // unlistedInputs finds the inputs that a patch's plan does not list individually. These are the closed segments, which
 // must match the plan's summary, and the contents of the foreign folders that the patch moves into the backup.
-func (p *Patch) unlistedInputs() (inputs []repair.PlanInput, err error) {
+func (p *Patch) unlistedInputs() (inputs []plan.PlanInput, err error) {
 	for _, c := range p.Plan.Closed {
 		root := p.Plan.Roots[c.Root].Path
 		files, err := closedFiles(root, c)
@@ -46,21 +46,21 @@ func (p *Patch) unlistedInputs() (inputs []repair.PlanInput, err error) {
 }
 
 // closedFiles lists the files that c stands for, as they are now in the log directory host.
-func closedFiles(host string, c repair.ClosedSegments) ([]repair.PlanInput, error) {
+func closedFiles(host string, c plan.ClosedSegments) ([]plan.PlanInput, error) {
 	files, err := filesBelow(host, c.Root, c.Dir())
-	return slices.DeleteFunc(files, func(in repair.PlanInput) bool { return parent(in.File) != c.Dir() || in.File >= c.Before }), err
+	return slices.DeleteFunc(files, func(in plan.PlanInput) bool { return parent(in.File) != c.Dir() || in.File >= c.Before }), err
 }
 
 // filesBelow lists the regular files below a folder of the log directory host. The folder need not exist, because an
 // interrupted run may have moved it.
-func filesBelow(host string, root int, folder string) (files []repair.PlanInput, err error) {
+func filesBelow(host string, root int, folder string) (files []plan.PlanInput, err error) {
 	err = fs.WalkDir(os.DirFS(host), folder, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || name == folder {
 			return err
 		}
 		info, err := entry.Info()
 		if err == nil {
-			files = append(files, repair.PlanInput{Root: root, File: name, Size: info.Size(), SHA256: repair.NotHashed, ModifiedUs: info.ModTime().UnixMicro()})
+			files = append(files, plan.PlanInput{Root: root, File: name, Size: info.Size(), SHA256: plan.NotHashed, ModifiedUs: info.ModTime().UnixMicro()})
 		}
 		return err
 	})

@@ -16,10 +16,12 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
+	"kafsck/repair/salvage"
 )
 
 // planOf is the plan for a log directory, everything confirmed.
-func planOf(t *testing.T, dir string) *repair.Plan {
+func planOf(t *testing.T, dir string) *plan.Plan {
 	t.Helper()
 	c, err := logdir.Discover([]string{dir}, logdir.Options{})
 	must(t, err)
@@ -71,7 +73,7 @@ func TestBatchBetweenDamagedBytes(t *testing.T) {
 			}
 		}
 		p := planOf(t, dir)
-		var lost []repair.PlanLoss
+		var lost []plan.PlanLoss
 		for _, a := range p.Actions {
 			lost = append(lost, a.Loses...)
 		}
@@ -137,7 +139,7 @@ func TestSalvageOfSwappedBatches(t *testing.T) {
 		swapped := slices.Clone(b)
 		swapped[i], swapped[i+1] = b[i+1], b[i]
 		must(t, os.WriteFile(name, slices.Concat(swapped...), 0o644))
-		p, out := salvaged(t, dir, repair.SalvageOptions{})
+		p, out := salvaged(t, dir, salvage.SalvageOptions{})
 		if gaps, _ := p.Salvaged.Gaps(); gaps > 0 || p.Salvaged.Apart() || !bytes.Equal(logBytes(t, filepath.Join(out, "salvaged")), want) {
 			t.Errorf("batches %d and %d:\n%s", i, i+1, tellSalvage(&p.Salvaged.Partitions[0]))
 		}

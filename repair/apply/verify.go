@@ -10,7 +10,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // verify compares the result with the plan. It checks the batches removed from the logs, the findings that must be
@@ -58,7 +58,7 @@ func placeOf(r *root, f *finding.Finding) string {
 }
 
 // isCut reports whether an action that a promise depends on was removed from the plan.
-func (l *layout) isCut(p *repair.Promise) bool {
+func (l *layout) isCut(p *plan.Promise) bool {
 	return slices.ContainsFunc(p.Actions, func(id string) bool { return l.cut[id] })
 }
 
@@ -68,8 +68,8 @@ func (l *layout) isLeft(id string) bool {
 
 // leavesWithoutTopicID reports whether the plan says that it cannot give the partition its partition.metadata. A broker
 // may then refuse the directory, whatever else was repaired in it.
-func (x *run) leavesWithoutTopicID(p *repair.Promise) bool {
-	return slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
+func (x *run) leavesWithoutTopicID(p *plan.Promise) bool {
+	return slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
 		code := finding.Code(l.Code)
 		here := l.Partition == p.Partition && l.Root != nil && *l.Root == p.Root
 		return here && (code == finding.PartitionMetadataMissing || code == finding.PartitionMetadataMalformed)
@@ -77,11 +77,11 @@ func (x *run) leavesWithoutTopicID(p *repair.Promise) bool {
 }
 
 // waits reports whether an action on the partition is not carried out, so that its promise does not apply yet.
-func (x *run) waits(p *repair.Promise) bool {
+func (x *run) waits(p *plan.Promise) bool {
 	if slices.ContainsFunc(p.Actions, x.l.isLeft) {
 		return true
 	}
-	return slices.ContainsFunc(x.l.postponed, func(a *repair.Action) bool {
+	return slices.ContainsFunc(x.l.postponed, func(a *plan.Action) bool {
 		return a.Root == p.Root && (a.Partition == p.Partition || a.Dir == p.Dir)
 	})
 }

@@ -14,7 +14,7 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
@@ -32,9 +32,9 @@ func (x *run) verifyEffects(ctx context.Context, r *root, p *broker.StartedParti
 }
 
 // stated returns the effects of one kind that the run's actions state for a directory.
-func (x *run) stated(r *root, dir string, kind repair.EffectKind) (effects []repair.Effect) {
+func (x *run) stated(r *root, dir string, kind plan.EffectKind) (effects []plan.Effect) {
 	if x.effects == nil {
-		x.effects = map[at][]repair.Effect{}
+		x.effects = map[at][]plan.Effect{}
 		for _, a := range x.l.todo {
 			for _, e := range a.Effects {
 				where := at{x.l.roots[a.Root], e.Dir}
@@ -64,7 +64,7 @@ func (x *run) unstated(r *root, dir, effect string) error {
 func (x *run) verifyMarker(r *root) error {
 	t := x.l.target(r, cleanMarker)
 	isChanged := r.inputs[cleanMarker] != nil && (t == nil || t.edit != nil)
-	if !isChanged || !x.l.plan.StatesEffects || len(x.stated(r, "", repair.UncleanStop)) > 0 {
+	if !isChanged || !x.l.plan.StatesEffects || len(x.stated(r, "", plan.UncleanStop)) > 0 {
 		return nil
 	}
 	return x.unstated(r, "", "the broker's last stop would count as unclean")
@@ -75,7 +75,7 @@ func (x *run) verifyDeletions(ctx context.Context, r *root, p *broker.StartedPar
 	t := x.l.target(r, logStartFile)
 	isChanged := (t != nil && t.edit != nil) || (t == nil && r.inputs[logStartFile] != nil)
 	dir := dirOf(r, p.Partition)
-	if !isChanged || len(x.stated(r, dir, repair.RecordsReturn)) > 0 {
+	if !isChanged || len(x.stated(r, dir, plan.RecordsReturn)) > 0 {
 		return nil
 	}
 	before, err := x.logStartsBefore(r)
@@ -120,7 +120,7 @@ func (x *run) verifyDeletions(ctx context.Context, r *root, p *broker.StartedPar
 
 // repairs reports whether an action on a log answers a finding whose code matches.
 func (x *run) repairs(r *root, p *logdir.Partition, matches func(code string) bool) bool {
-	return slices.ContainsFunc(x.l.plan.Actions, func(a repair.Action) bool {
+	return slices.ContainsFunc(x.l.plan.Actions, func(a plan.Action) bool {
 		return a.Root == r.index && slices.ContainsFunc(a.Findings, matches) && a.Partition == p.Name()
 	})
 }
@@ -128,8 +128,8 @@ func (x *run) repairs(r *root, p *logdir.Partition, matches func(code string) bo
 // trustedEpochStart is firstEpochStart, or 0 if the plan has found that file damaged.
 func (x *run) trustedEpochStart(r *root, p *logdir.Partition) int64 {
 	isOfFile := func(code string) bool { return check.Has(finding.Code(code), check.EpochFile) }
-	isLeft := slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
-		return l.Partition == p.Name() && (isOfFile(l.Code) || l.Code == repair.SkippedLog)
+	isLeft := slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
+		return l.Partition == p.Name() && (isOfFile(l.Code) || l.Code == plan.SkippedLog)
 	})
 	if x.repairs(r, p, isOfFile) || isLeft {
 		return 0
@@ -161,7 +161,7 @@ func (x *run) verifyNextOffset(r *root, p *broker.StartedPartition) error {
 	if line := entryIn(before, p.Partition.Topic, p.Partition.Partition); line > next && line == firstEpochStart(r, dir) {
 		reached = max(reached, line)
 	}
-	isStated := slices.ContainsFunc(x.stated(r, dir, repair.OffsetsReused), func(e repair.Effect) bool { return e.From <= next && e.To >= reached })
+	isStated := slices.ContainsFunc(x.stated(r, dir, plan.OffsetsReused), func(e plan.Effect) bool { return e.From <= next && e.To >= reached })
 	if reached <= next || isStated {
 		return nil
 	}
@@ -172,15 +172,15 @@ func (x *run) verifyNextOffset(r *root, p *broker.StartedPartition) error {
 // keys below its line for unique, so an old value there outlives its tombstone.
 func (x *run) verifyReturnedSegments(r *root, p *broker.StartedPartition) error {
 	dir := dirOf(r, p.Partition)
-	if len(x.stated(r, dir, repair.KeysReturn)) > 0 {
+	if len(x.stated(r, dir, plan.KeysReturn)) > 0 {
 		return nil
 	}
 	cleanedBelow, _ := p.Partition.LogDir.CleanerOffsets.Line(p.Partition)
 	for _, a := range x.l.todoFor[at{r, p.Partition.Name()}] {
-		hadRenamedNothing := slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return strings.HasSuffix(e.File, ".cleaned") })
+		hadRenamedNothing := slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return strings.HasSuffix(e.File, ".cleaned") })
 		for _, e := range a.Edits {
 			base, err := baseOf(e.To)
-			returns := e.Op == repair.Rename && strings.HasSuffix(e.File, ".log.deleted") && err == nil
+			returns := e.Op == plan.Rename && strings.HasSuffix(e.File, ".log.deleted") && err == nil
 			if returns && (hadRenamedNothing || base < cleanedBelow) {
 				return x.unstated(r, dir, "deleted keys may come back from "+path.Base(e.File))
 			}

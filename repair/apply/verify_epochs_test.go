@@ -7,7 +7,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestAnEmptyLogMayKeepOnlyTheEpochOfItsDeletedRecords(t *testing.T) {
@@ -32,10 +32,10 @@ func TestAnEmptyLogMayKeepOnlyTheEpochOfItsDeletedRecords(t *testing.T) {
 		loaded := &broker.Loaded{LogStartOffset: 5, LogEndOffset: 5, Epochs: epoch.Cache{row.loaded}}
 		x := &run{l: new(layout)}
 		if row.isRewritten {
-			x.l.todo = []*repair.Action{{ID: "a1", Kind: repair.RewriteEpochs}}
+			x.l.todo = []*plan.Action{{ID: "a1", Kind: plan.RewriteEpochs}}
 		}
 		started := &broker.StartedPartition{Partition: c.LogDirs()[0].Partitions[0], Loaded: loaded}
-		if got := x.keepsDeletedEpoch(t.Context(), started, &repair.Promise{Actions: []string{"a1"}}); got != row.want {
+		if got := x.keepsDeletedEpoch(t.Context(), started, &plan.Promise{Actions: []string{"a1"}}); got != row.want {
 			t.Errorf("%s: accepted: %v", row.rule, got)
 		}
 		c.Close()

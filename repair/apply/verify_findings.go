@@ -11,7 +11,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/replica"
 )
 
@@ -80,15 +80,15 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 
 // writesEpochs reports whether the run gives a partition a new leader-epoch-checkpoint.
 func (x *run) writesEpochs(r *root, partition string) bool {
-	return slices.ContainsFunc(x.l.todoFor[at{r, partition}], func(a *repair.Action) bool {
-		return slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return path.Base(e.File) == "leader-epoch-checkpoint" })
+	return slices.ContainsFunc(x.l.todoFor[at{r, partition}], func(a *plan.Action) bool {
+		return slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return path.Base(e.File) == "leader-epoch-checkpoint" })
 	})
 }
 
 // judging returns the options for checking the given partitions of a root.
 func (x *run) judging(r *root, partitions map[string]bool) incident.Options {
 	// A new epoch file changes no record and no transaction, and the plan has read them all.
-	onlyEpochs := !slices.ContainsFunc(x.l.todo, func(a *repair.Action) bool { return a.Kind != repair.RewriteEpochs || a.ChangesLogs() })
+	onlyEpochs := !slices.ContainsFunc(x.l.todo, func(a *plan.Action) bool { return a.Kind != plan.RewriteEpochs || a.ChangesLogs() })
 	return incident.Options{Files: true, Tell: true, Compare: true, Transactions: true, Records: x.readsRecords(r), Quick: !x.readsRecords(r),
 		QuickSkipsCompacted:          onlyEpochs,
 		QuickIgnoresOpenTransactions: onlyEpochs || x.l.plan.AfterCrash != nil, // the plan lists them; see toldOf
@@ -99,7 +99,7 @@ func (x *run) judging(r *root, partitions map[string]bool) incident.Options {
 
 // readsRecords reports whether an action on a root claims to repair damage that shows only inside batches.
 func (x *run) readsRecords(r *root) bool {
-	return slices.ContainsFunc(x.l.todo, func(a *repair.Action) bool {
+	return slices.ContainsFunc(x.l.todo, func(a *plan.Action) bool {
 		return x.l.roots[a.Root] == r && slices.Contains(a.Findings, string(finding.InnerRecordInvalid))
 	})
 }
@@ -139,9 +139,9 @@ func (x *run) mended(r *root, partition string) map[string]string {
 
 // leftTo reports whether an action that is not done would have edited a file of a partition.
 func (x *run) leftTo(r *root, partition, file string) bool {
-	return slices.ContainsFunc(x.l.postponed, func(a *repair.Action) bool {
+	return slices.ContainsFunc(x.l.postponed, func(a *plan.Action) bool {
 		return x.l.roots[a.Root] == r && a.Partition == partition &&
-			slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return path.Base(e.File) == path.Base(file) })
+			slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return path.Base(e.File) == path.Base(file) })
 	})
 }
 

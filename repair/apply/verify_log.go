@@ -7,7 +7,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -34,7 +34,7 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		from = max(from, entryIn(before, d.Topic, d.Partition))
 		line, hasLine := before.Lookup(d.Topic, d.Partition)
 		isInDoubt := isLost(r, before) || before.EndsInDigit || (hasLine && line < 0)
-		isEmptied := !hasLine && file.action != nil && file.action.Kind == repair.RewriteOffsets
+		isEmptied := !hasLine && file.action != nil && file.action.Kind == plan.RewriteOffsets
 		if to > from && (isInDoubt || isEmptied) {
 			from = max(from, x.provedStart(r, g.dir, file))
 		}
@@ -72,7 +72,7 @@ func isLost(r *root, starts *checkpoint.OffsetFile) bool {
 // replicas show the start, and the promise for the new epoch file has to name it.
 func (x *run) provedStart(r *root, dir string, starts *target) int64 {
 	start := firstEpochStart(r, dir)
-	if start > 0 || starts.action == nil || starts.action.Kind != repair.RewriteOffsets {
+	if start > 0 || starts.action == nil || starts.action.Kind != plan.RewriteOffsets {
 		return start
 	}
 	if p := x.l.promiseOf(r, dir); p != nil && x.writesEpochs(r, p.Partition) {
@@ -85,7 +85,7 @@ func (x *run) provedStart(r *root, dir string, starts *target) int64 {
 // dropped the lines of such a directory, so the input has no log start to compare with.
 func (g *logOf) comesFromElsewhere() bool {
 	a := g.out[0].action
-	return a != nil && (a.Kind == repair.Adopt || a.Kind == repair.RebuildMetadata)
+	return a != nil && (a.Kind == plan.Adopt || a.Kind == plan.RebuildMetadata)
 }
 
 // firstEpochStart returns the first offset in the epoch checkpoint of an input partition directory, or 0 if it is

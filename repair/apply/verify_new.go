@@ -7,7 +7,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // newFinding is the key by which findings of the result are matched with those of the inputs. It omits positions and
@@ -53,7 +53,7 @@ func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Find
 // lost.
 func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	isLeft := func(code finding.Code) bool {
-		return slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool { return l.Code == string(code) && l.Partition == f.At.Partition })
+		return slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool { return l.Code == string(code) && l.Partition == f.At.Partition })
 	}
 	// Without the indexes of a removed segment, the high watermark alone shows the same loss.
 	if isLeft(f.Code) || (f.Code == finding.ReplicaFarBehindOwnHW && isLeft(finding.ActiveSegmentRemoved)) {
@@ -72,7 +72,7 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 			return true
 		}
 		// The plan may leave the high watermark as evidence. In the input, the finding about the tail stood for this one.
-		if f.Code == finding.ReplicaFarBehindOwnHW && (a.Committed != nil || a.Kind == repair.CutTail) {
+		if f.Code == finding.ReplicaFarBehindOwnHW && (a.Committed != nil || a.Kind == plan.CutTail) {
 			return true
 		}
 		hasNoRange := f.At.From < 0 || f.At.To <= f.At.From
@@ -90,7 +90,7 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 // ofGap reports whether a finding may be caused by offsets that the plan leaves missing. They may include a transaction
 // marker that snapshots and transaction indexes still refer to.
 func (x *run) ofGap(r *root, f *finding.Finding) bool {
-	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
+	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
 		isOfSameLog := l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
 		return isOfSameLog && check.Has(finding.Code(l.Code), check.Gap)
 	})

@@ -9,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // A change to the log directory's own files affects every partition in it. Without the clean shutdown marker, a broker
@@ -109,7 +110,7 @@ func cutSaid(c *repair.StartCut) string {
 func (x *run) markerSaid(r *root) string {
 	for _, a := range x.l.todo {
 		for i := range a.Edits {
-			if e := &a.Edits[i]; x.l.roots[a.Root] == r && e.Op == repair.Remove && e.File == cleanMarker {
+			if e := &a.Edits[i]; x.l.roots[a.Root] == r && e.Op == plan.Remove && e.File == cleanMarker {
 				return " (action " + a.ID + " takes " + cleanMarker + " away)"
 			}
 		}

@@ -8,14 +8,14 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/fit"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/replica"
 )
 
 // verifyPatched checks the segments that have batches of a running leader. No start recovers them, and their indexes may stay, so
 // each is read in full and compared with its other files.
 func (x *run) verifyPatched(ctx context.Context, r *root) error {
-	patches := lists.Filter(x.l.todo, func(a *repair.Action) bool { return a.FromLeader && x.l.roots[a.Root] == r })
+	patches := lists.Filter(x.l.todo, func(a *plan.Action) bool { return a.FromLeader && x.l.roots[a.Root] == r })
 	if len(patches) == 0 {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (x *run) verifyPatched(ctx context.Context, r *root) error {
 	}
 	defer c.Close()
 	for dir := range c.AllPartitions() {
-		if a, isPatched := lists.Find(patches, func(a *repair.Action) bool { return a.Dir == dirOf(r, dir) }); isPatched {
+		if a, isPatched := lists.Find(patches, func(a *plan.Action) bool { return a.Dir == dirOf(r, dir) }); isPatched {
 			if err := x.verifyPatch(ctx, r, a, dir); err != nil {
 				return err
 			}
@@ -34,10 +34,10 @@ func (x *run) verifyPatched(ctx context.Context, r *root) error {
 	return nil
 }
 
-func (x *run) verifyPatch(ctx context.Context, r *root, a *repair.Action, dir *logdir.Partition) error {
+func (x *run) verifyPatch(ctx context.Context, r *root, a *plan.Action, dir *logdir.Partition) error {
 	for _, e := range a.Edits {
 		base, err := baseOf(e.File)
-		if err != nil || e.Op != repair.Compose {
+		if err != nil || e.Op != plan.Compose {
 			continue
 		}
 		where := path.Join(r.Name, e.File)
@@ -60,7 +60,7 @@ func (x *run) verifyPatch(ctx context.Context, r *root, a *repair.Action, dir *l
 // verifyPatchedEnd checks that the marker of a clean shutdown does not vouch for a patched log that is short.
 func (x *run) verifyPatchedEnd(r *root, log *replica.Log) error {
 	dir := log.Partition
-	isPatched := slices.ContainsFunc(x.l.todoFor[at{r, dir.Name()}], func(a *repair.Action) bool { return a.FromLeader })
+	isPatched := slices.ContainsFunc(x.l.todoFor[at{r, dir.Name()}], func(a *plan.Action) bool { return a.FromLeader })
 	if isPatched && dir.LogDir.CleanShutdown && log.EndsBelowHighWatermark() {
 		return x.fail(path.Join(r.Name, dirOf(r, dir)), "it ends below its high watermark, but the broker's last stop would count as clean")
 	}

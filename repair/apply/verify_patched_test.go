@@ -17,10 +17,11 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // patchedCase returns the plan that gives a cleanly stopped broker a missing segment back, and the batches of its leader.
-func patchedCase(t *testing.T) (dir string, p *repair.Plan, batches []byte, files rofs.Sections) {
+func patchedCase(t *testing.T) (dir string, p *plan.Plan, batches []byte, files rofs.Sections) {
 	const recording = "one-broker/later"
 	dir = fixture.Unpack(t, recording)
 	leader := fakecluster.NewLeader(t, 1, fixture.Unpack(t, recording))
@@ -48,22 +49,22 @@ func patchedCase(t *testing.T) (dir string, p *repair.Plan, batches []byte, file
 
 func TestPatchFromLeaderIsVerifiedByItsResult(t *testing.T) {
 	t.Parallel()
-	withoutRebuilds := func(p *repair.Plan) { p.Actions[0].Edits = p.Actions[0].Edits[:1] }
+	withoutRebuilds := func(p *plan.Plan) { p.Actions[0].Edits = p.Actions[0].Edits[:1] }
 	for _, c := range []struct {
 		rule   string
-		change func(dir string, p *repair.Plan, batches []byte, opt *Options)
+		change func(dir string, p *plan.Plan, batches []byte, opt *Options)
 		want   string
 	}{
-		{"as planned", func(string, *repair.Plan, []byte, *Options) {}, ""},
-		{"a batch has changed since", func(_ string, p *repair.Plan, batches []byte, _ *Options) {
+		{"as planned", func(string, *plan.Plan, []byte, *Options) {}, ""},
+		{"a batch has changed since", func(_ string, p *plan.Plan, batches []byte, _ *Options) {
 			withoutRebuilds(p)
 			batches[len(batches)/2] ^= 4
 		}, "the result does not match the plan"},
-		{"the .txnindex is not rebuilt", func(_ string, p *repair.Plan, _ []byte, _ *Options) { withoutRebuilds(p) }, "txnindex"},
-		{"a kept index has changed since", func(dir string, _ *repair.Plan, _ []byte, _ *Options) {
+		{"the .txnindex is not rebuilt", func(_ string, p *plan.Plan, _ []byte, _ *Options) { withoutRebuilds(p) }, "txnindex"},
+		{"a kept index has changed since", func(dir string, _ *plan.Plan, _ []byte, _ *Options) {
 			must(t, os.WriteFile(filepath.Join(dir, "payments-0", "00000000000000000108.index"), []byte{0, 0, 0, 9, 0, 0, 0, 9}, 0o644))
 		}, "108.index"},
-		{"a stored plan lacks the batches", func(_ string, _ *repair.Plan, _ []byte, opt *Options) { opt.Fetched = nil }, "were not stored"},
+		{"a stored plan lacks the batches", func(_ string, _ *plan.Plan, _ []byte, opt *Options) { opt.Fetched = nil }, "were not stored"},
 	} {
 		dir, p, batches, files := patchedCase(t)
 		opt := Options{InPlace: true, Fetched: files, sys: quick{}}

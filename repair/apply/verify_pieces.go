@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/segment"
 )
 
@@ -18,9 +18,9 @@ import (
 // Its pieces must only consist of complete batches.
 func (x *run) verifyPieces(ctx context.Context) error {
 	var tasks []func() error
-	bounds := map[*repair.PlanInput]map[int64]*target{}
+	bounds := map[*plan.PlanInput]map[int64]*target{}
 	for _, t := range x.l.files {
-		if t.edit == nil || t.edit.Op != repair.Compose || !strings.HasSuffix(t.file, ".log") {
+		if t.edit == nil || t.edit.Op != plan.Compose || !strings.HasSuffix(t.file, ".log") {
 			continue
 		}
 		for i, p := range t.edit.Pieces {
@@ -54,7 +54,7 @@ func (x *run) verifyPieces(ctx context.Context) error {
 
 // verifyBounds fails unless every wanted position is a frame boundary of the input. It starts reading at the frame at
 // position from.
-func (x *run) verifyBounds(ctx context.Context, in *repair.PlanInput, from int64, wanted map[int64]*target) error {
+func (x *run) verifyBounds(ctx context.Context, in *plan.PlanInput, from int64, wanted map[int64]*target) error {
 	delete(wanted, from)
 	if len(wanted) == 0 {
 		return nil

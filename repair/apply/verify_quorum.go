@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // verifyQuorum reads each restored metadata log back. Kafka would drop the new voters with any damage before them, and
@@ -21,7 +22,7 @@ func (x *run) verifyQuorum() error {
 	return nil
 }
 
-func (x *run) verifyRestored(r *root, want *repair.Quorum) error {
+func (x *run) verifyRestored(r *root, want *plan.Quorum) error {
 	c, err := x.resultOrInput(r)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // verifyRebuilt reads the new metadata of each controller back, and compares it with the directories of all
@@ -37,7 +38,7 @@ func (x *run) verifyRebuilt() error {
 				dirs, names[d] = append(dirs, d), r.Name
 			}
 		}
-		if slices.ContainsFunc(rebuilt.Controllers, func(c repair.Controller) bool { return c.Root == r.Name }) {
+		if slices.ContainsFunc(rebuilt.Controllers, func(c plan.Controller) bool { return c.Root == r.Name }) {
 			log, err := x.readRebuilt(r, c)
 			if err != nil {
 				return err

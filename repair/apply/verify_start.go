@@ -12,7 +12,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/keptend"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // verifyStarts predicts the start of every broker that has a root in the result, with its
@@ -44,7 +44,7 @@ func (x *run) verifyStarts(ctx context.Context) error {
 }
 
 func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Version) error {
-	told := repair.DoneStart{Broker: group[0].Broker, OK: true, Partitions: []repair.DonePartition{}}
+	told := plan.DoneStart{Broker: group[0].Broker, OK: true, Partitions: []plan.DonePartition{}}
 	for _, r := range group {
 		if r.written {
 			told.Roots = append(told.Roots, r.Name)
@@ -127,9 +127,9 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 			top, _, nested := strings.Cut(e.File, "/")
 			to, _, _ := strings.Cut(e.To, "/")
 			switch {
-			case e.Op == repair.Line:
+			case e.Op == plan.Line:
 				edited[at{r, e.Line.Dir()}] = true
-			case nested, e.Op == repair.Remove && r.inputs[e.File] == nil: // a file in a folder, or a folder
+			case nested, e.Op == plan.Remove && r.inputs[e.File] == nil: // a file in a folder, or a folder
 				edited[at{r, top}], edited[at{r, to}] = true, true
 			case e.File == watermarkFile || e.File == cleanerFile: // loading a log does not depend on these files
 			default: // the marker of a clean shutdown, an entire checkpoint file, meta.properties
@@ -148,7 +148,7 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 }
 
 // verifyPartition compares the predicted start of one directory with the promise.
-func (x *run) verifyPartition(ctx context.Context, r *root, p *broker.StartedPartition, told *repair.DoneStart) error {
+func (x *run) verifyPartition(ctx context.Context, r *root, p *broker.StartedPartition, told *plan.DoneStart) error {
 	if !r.written {
 		return nil
 	}
@@ -183,7 +183,7 @@ func (x *run) verifyPartition(ctx context.Context, r *root, p *broker.StartedPar
 	if x.staysWithoutTopicID(r, p.Partition) {
 		x.note("%s has no partition.metadata. With KRaft, a broker renames such a directory to -stray, so take that file from a replica before a broker uses this one", name)
 	}
-	got := repair.DonePartition{Partition: p.Partition.Name(), Dir: name, LogStartOffset: l.LogStartOffset, LogEndOffset: l.LogEndOffset, Epochs: [][2]int64{}}
+	got := plan.DonePartition{Partition: p.Partition.Name(), Dir: name, LogStartOffset: l.LogStartOffset, LogEndOffset: l.LogEndOffset, Epochs: [][2]int64{}}
 	for _, e := range l.Epochs {
 		got.Epochs = append(got.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
 	}
@@ -204,7 +204,7 @@ func (x *run) verifyPartition(ctx context.Context, r *root, p *broker.StartedPar
 
 // keepsDeletedEpoch reports whether a log without records loads with only the epoch of the last one that was deleted. Recovery
 // reads the batches below the log start too. Whether it runs depends on the next start, so the plan promises no epoch.
-func (x *run) keepsDeletedEpoch(ctx context.Context, p *broker.StartedPartition, promise *repair.Promise) bool {
+func (x *run) keepsDeletedEpoch(ctx context.Context, p *broker.StartedPartition, promise *plan.Promise) bool {
 	l := p.Loaded
 	isEmpty := l.LogStartOffset == l.LogEndOffset && len(promise.Epochs) == 0
 	if !isEmpty || len(l.Epochs) != 1 || l.Epochs[0].StartOffset != l.LogStartOffset {
@@ -218,8 +218,8 @@ func (x *run) keepsDeletedEpoch(ctx context.Context, p *broker.StartedPartition,
 		return l.Epochs[0].Epoch == last.Epoch
 	}
 	// Without a batch, only an entry that Kafka itself has written is credible.
-	return !slices.ContainsFunc(x.l.todo, func(a *repair.Action) bool {
-		return a.Kind == repair.RewriteEpochs && slices.Contains(promise.Actions, a.ID)
+	return !slices.ContainsFunc(x.l.todo, func(a *plan.Action) bool {
+		return a.Kind == plan.RewriteEpochs && slices.Contains(promise.Actions, a.ID)
 	})
 }
 
@@ -236,20 +236,20 @@ func (x *run) staysWithoutTopicID(r *root, p *logdir.Partition) bool {
 	return needsID && p.MetaFile == nil && r.inputs[dir+"/partition.metadata"] == nil
 }
 
-func (x *run) mayNotLoad(p *repair.Promise) bool {
+func (x *run) mayNotLoad(p *plan.Promise) bool {
 	return x.leavesWithoutTopicID(p) || x.rewritesEpochsDespiteFault(p)
 }
 
 // rewritesEpochsDespiteFault reports whether a plan writes the leader-epoch-checkpoint of an unchanged log, and lists
 // another fault of it as not repaired. The new file is right even if that fault stops Kafka.
-func (x *run) rewritesEpochsDespiteFault(p *repair.Promise) bool {
-	hasFault := slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
+func (x *run) rewritesEpochsDespiteFault(p *plan.Promise) bool {
+	hasFault := slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
 		return l.Partition == p.Partition && l.Root != nil && *l.Root == p.Root
 	})
 	if !hasFault {
 		return false
 	}
-	actions := lists.Filter(x.l.todo, func(a *repair.Action) bool { return slices.Contains(p.Actions, a.ID) })
-	rewrites := slices.ContainsFunc(actions, func(a *repair.Action) bool { return a.Kind == repair.RewriteEpochs })
-	return rewrites && !slices.ContainsFunc(actions, (*repair.Action).ChangesLogs)
+	actions := lists.Filter(x.l.todo, func(a *plan.Action) bool { return slices.Contains(p.Actions, a.ID) })
+	rewrites := slices.ContainsFunc(actions, func(a *plan.Action) bool { return a.Kind == plan.RewriteEpochs })
+	return rewrites && !slices.ContainsFunc(actions, (*plan.Action).ChangesLogs)
 }

@@ -3,11 +3,11 @@ package apply
 import (
 	"path/filepath"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Unwritable returns a directory that a repair in place has to change but this user cannot, or "".
-func Unwritable(plan *repair.Plan) string {
+func Unwritable(plan *plan.Plan) string {
 	for i := range plan.Actions {
 		a := &plan.Actions[i]
 		root := &plan.Roots[a.Root]

@@ -10,7 +10,7 @@ import (
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Zeros that end within the base offset of a batch, or just after it, leave a valid batch with too low an offset.
@@ -54,7 +54,7 @@ func TestZerosThatEndInABatchHeader(t *testing.T) {
 	}
 }
 
-func checkRestoredWithoutLoss(t *testing.T, p *repair.Plan, want []byte) {
+func checkRestoredWithoutLoss(t *testing.T, p *plan.Plan, want []byte) {
 	t.Helper()
 	for _, a := range p.Actions {
 		if a.Confirm || len(a.Loses) > 0 {
@@ -66,7 +66,7 @@ func checkRestoredWithoutLoss(t *testing.T, p *repair.Plan, want []byte) {
 	}
 }
 
-func checkLosesOnly(t *testing.T, p *repair.Plan, from, to int64, heldBy ...int32) {
+func checkLosesOnly(t *testing.T, p *plan.Plan, from, to int64, heldBy ...int32) {
 	t.Helper()
 	var got []string
 	for _, a := range p.Actions {

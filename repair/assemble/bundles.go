@@ -7,13 +7,13 @@ import (
 	"io"
 	"math"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Member is a member of a bundle that holds whole batches.
@@ -28,7 +28,7 @@ func (m *Member) open() (io.ReaderAt, error) {
 }
 
 // BatchPiece returns the piece for one batch of a copy, which may be in a bundle.
-func (b *Planner) BatchPiece(c *incident.Copy, block *replica.Block) plan.Piece {
+func (b *Planner) BatchPiece(c *model.Copy, block *block.Block) plan.Piece {
 	if !c.Log.FromBundle() {
 		return b.Piece(c, placement.ExtentOf(block))
 	}
@@ -41,7 +41,7 @@ func (b *Planner) BatchPiece(c *incident.Copy, block *replica.Block) plan.Piece 
 
 // Take returns the pieces for a copy's intact batches at offsets [from, to), for use on another node. The bytes come
 // from the records in the copy's bundle. If those must still be collected, Take notes that and returns nothing.
-func (b *Planner) Take(c *incident.Copy, from, to int64) (pieces []plan.Piece) {
+func (b *Planner) Take(c *model.Copy, from, to int64) (pieces []plan.Piece) {
 	if b.Lacks(c.Log, from, to, bundle.Records) {
 		return nil
 	}
@@ -106,7 +106,7 @@ func (b *Planner) hashMembers(t *Target) (inputs []plan.PlanInput) {
 
 // RunPieces returns the pieces for a run of adjacent batches that one block describes. In a bundle, the run may span
 // several members.
-func (b *Planner) RunPieces(c *incident.Copy, run *replica.Block) []plan.Piece {
+func (b *Planner) RunPieces(c *model.Copy, run *block.Block) []plan.Piece {
 	if c.Log.FromBundle() {
 		return b.Take(c, run.Base, run.Next())
 	}

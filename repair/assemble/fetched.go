@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
@@ -17,7 +17,7 @@ func FetchedFile(partition string) string { return partition + "/fetched.log" }
 
 // FetchedCopy reads those batches as a copy from which pieces can be taken. from is the first offset that was asked for. It
 // returns nil if a read fails.
-func (b *Planner) FetchedCopy(fsys rofs.FS, p *incident.Partition, leader int32, from int64) *incident.Copy {
+func (b *Planner) FetchedCopy(fsys rofs.FS, p *model.Partition, leader int32, from int64) *model.Copy {
 	name := FetchedFile(p.Name)
 	info, err := fsys.Lstat(name)
 	if !b.Check(err) {
@@ -30,8 +30,8 @@ func (b *Planner) FetchedCopy(fsys rofs.FS, p *incident.Partition, leader int32,
 	if !b.Check(err) {
 		return nil
 	}
-	broker := incident.BrokerRef{ID: leader, Known: true, Name: fmt.Sprint(leader)}
-	c := &incident.Copy{Index: -1, Broker: broker, State: replica.Live, Dir: "the log of " + broker.Label(), Log: log}
+	broker := model.BrokerRef{ID: leader, Known: true, Name: fmt.Sprint(leader)}
+	c := &model.Copy{Index: -1, Broker: broker, State: replica.Live, Dir: "the log of " + broker.Label(), Log: log}
 	if b.ByDir[c.Dir] == nil {
 		spec := plan.Root{Name: b.UniqueName("leader-" + broker.Name), Path: c.Dir, Broker: &leader, Fetched: true}
 		b.ByDir[c.Dir] = b.AddRoot(spec, &logdir.LogDir{FS: fsys})

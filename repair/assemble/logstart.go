@@ -3,13 +3,13 @@ package assemble
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/repair/plan"
 )
 
 // RecoverLogStart returns the log start of a copy whose log-start-offset-checkpoint is malformed, empty or missing, if
 // other files prove it. A value that is too low serves deleted records again, and one that is too high deletes valid ones.
-func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, known bool) {
+func RecoverLogStart(p *model.Partition, c *model.Copy) (offset int64, known bool) {
 	x := p.ExtentOf(c)
 	isProved := x.Latest.IsProved() && !x.HasRemotePart() // a wrong value would delete all remote segments
 	return x.Latest.Offset, x.IsLineLost && isProved
@@ -24,7 +24,7 @@ type NewLogStart struct {
 
 // ChooseLogStart returns the highest start that is proved for such a log. entry is what a malformed file still has for
 // it, or -1, and end is the log end after the repair.
-func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) NewLogStart {
+func ChooseLogStart(p *model.Partition, c *model.Copy, entry, end int64) NewLogStart {
 	x := p.ExtentOf(c)
 	deleted := int64(-1) // no record below it was readable, as far as any file suggests
 	if x.Latest.IsPossible() {
@@ -76,8 +76,8 @@ func ChooseLogStart(p *incident.Partition, c *incident.Copy, entry, end int64) N
 }
 
 // showsLogStart reports whether a deletion would have left a trace in the copy's epoch file, or in another replica.
-func showsLogStart(p *incident.Partition, c *incident.Copy) bool {
-	return slices.ContainsFunc(p.ReadableLive(), func(o *incident.Copy) bool {
+func showsLogStart(p *model.Partition, c *model.Copy) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool {
 		x := p.ExtentOf(o)
 		return x.Listed.IsPossible() || (o != c && !x.IsLineLost)
 	})

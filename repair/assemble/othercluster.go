@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // WarnsOfOtherCluster reports whether a finding says that another cluster has written a log, and is more than a note.
@@ -13,7 +13,7 @@ func WarnsOfOtherCluster(f *finding.Finding) bool {
 }
 
 // IsOfOtherCluster reports whether a finding warns that another cluster has written a copy.
-func IsOfOtherCluster(p *incident.Partition, c *incident.Copy) bool {
+func IsOfOtherCluster(p *model.Partition, c *model.Copy) bool {
 	return slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
 		return WarnsOfOtherCluster(&f) && f.At.File == c.Dir
 	})

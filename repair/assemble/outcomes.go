@@ -11,6 +11,7 @@ import (
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
@@ -134,7 +135,7 @@ func listedBatches(r *logread.Reader, x FileRange, l *replica.Log, at int, neede
 	}
 }
 
-func listedMarker(r *logread.Reader, l *replica.Log, block *replica.Block) (outcome string) {
+func listedMarker(r *logread.Reader, l *replica.Log, block *block.Block) (outcome string) {
 	for record := range logread.Each(r, l.RecordsOf(block, new(batch.Decompressor))) {
 		if control, err := batch.ParseControl(record.Key, record.Value); err == nil {
 			outcome = outcomeOf(control.Type)

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logread"
@@ -268,7 +268,7 @@ func (r *Running) Error() string {
 }
 
 // Piece returns the piece for an extent of a copy's log.
-func (b *Planner) Piece(c *incident.Copy, e placement.Extent) plan.Piece {
+func (b *Planner) Piece(c *model.Copy, e placement.Extent) plan.Piece {
 	f := c.Log.Segments[e.Segment].Log
 	x := plan.Piece{Root: b.ByDir[c.Dir].Index, File: FilePath(c.Log.Partition, f.Name), Position: e.Position, Length: e.Length}
 	b.files[plan.At(x.Root, x.File)] = f

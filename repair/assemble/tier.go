@@ -3,7 +3,7 @@ package assemble
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/segment"
@@ -12,7 +12,7 @@ import (
 // RemoteStart returns the log start of a copy whose first offsets are only in remote storage. It is for plans that must
 // decide whether a topic is tiered, and so asks for more than Partition.TierOf: Kafka cuts leader-epoch-checkpoint at
 // the log start, so a file that begins in the local segments shows a plain topic on a broker with remote storage.
-func RemoteStart(p *incident.Partition, c *incident.Copy) (start int64, hasRemotePart bool) {
+func RemoteStart(p *model.Partition, c *model.Copy) (start int64, hasRemotePart bool) {
 	if len(c.Log.Segments) == 0 {
 		return 0, false
 	}

@@ -9,16 +9,18 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // ChangedTxn compares a transaction of the input with the result. It returns nil if the outcome is the same.
-func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMarker) *plan.PlanTxn {
+func ChangedTxn(t *transactions.Transaction, after *TxnOutcomes, markers []damagedMarker) *plan.PlanTxn {
 	x := &plan.PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1, Was: string(t.State)}
 	lost := slices.IndexFunc(markers, func(m damagedMarker) bool {
 		return m.producer == t.ProducerID && m.offset >= t.First && (t.Marker < 0 || m.offset <= t.Marker)
 	})
 	switch {
-	case t.State == replica.TransactionAborted && t.FromIndex:
+	case t.State == transactions.Aborted && t.FromIndex:
 		x.Proof = fmt.Sprintf("according to the .txnindex, with its marker at offset %d", t.Marker)
 		x.Marker = &t.Marker
 	case lost >= 0:
@@ -28,9 +30,9 @@ func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMar
 	case t.Doubtful():
 		x.Was, x.To = plan.TxnUnknown, min(x.To, t.DoubtTo)
 		x.Proof = "its marker may have been in the unreadable bytes"
-	case t.State == replica.TransactionOpen && t.Damaged:
+	case t.State == transactions.Open && t.Damaged:
 		x.Was, x.Proof = plan.TxnUnknown, "its marker may have been in the unreadable bytes"
-	case t.State == replica.TransactionOpen:
+	case t.State == transactions.Open:
 		return nil // it stays open in the result
 	default:
 		x.Proof, x.Marker = fmt.Sprintf("according to its marker at offset %d", t.Marker), &t.Marker
@@ -67,7 +69,7 @@ func DamagedMarkers(r *logread.Reader, log *replica.Log) (out []damagedMarker) {
 		return nil
 	}
 	for b := range r.Blocks(log, 0, log.LogEndOffset) {
-		if b.Flaws&(replica.BadCRC|replica.Unreadable) == replica.BadCRC && b.Control() && b.ProducerID >= 0 && b.Length <= maxBytes {
+		if b.Flaws&(block.BadCRC|block.Unreadable) == block.BadCRC && b.Control() && b.ProducerID >= 0 && b.Length <= maxBytes {
 			if raw, err := log.ReadRaw(b.Segment, b.Position, b.Length, nil); r.Check(err) && markerType(raw) != "" {
 				out = append(out, damagedMarker{b.ProducerID, b.Base, markerType(raw)})
 			}

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/internal/files/bundle"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // addFromDamagedBatches uses the batches with a bad CRC that lie directly before the first intact batch of an epoch. The
@@ -22,7 +22,7 @@ func (d *draft) addFromDamagedBatches() {
 			continue
 		}
 		for _, b := range slices.Backward(slices.Collect(d.Blocks(d.log, from, next.StartOffset))) {
-			isAdjacent := b.Flaws == replica.BadCRC && b.Next() == next.StartOffset
+			isAdjacent := b.Flaws == block.BadCRC && b.Next() == next.StartOffset
 			if !isAdjacent || b.Epoch <= gap.below || b.Epoch > next.Epoch {
 				break
 			}

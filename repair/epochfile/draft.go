@@ -6,10 +6,11 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // draft is a new file under construction.
@@ -29,12 +30,12 @@ func (d *draft) note(format string, args ...any) {
 	d.notes = append(d.notes, fmt.Sprintf(format, args...))
 }
 
-func (d *draft) refuse(e epoch.Entry, from Source, broker *incident.BrokerRef, format string, args ...any) {
+func (d *draft) refuse(e epoch.Entry, from Source, broker *model.BrokerRef, format string, args ...any) {
 	d.refused = append(d.refused, RefusedEntry{Entry: e, Source: from, Broker: broker, Why: fmt.Sprintf(format, args...)})
 }
 
 // refuseTail refuses the entry of a leader that has written nothing.
-func (d *draft) refuseTail(e epoch.Entry, from Source, broker *incident.BrokerRef, format string, args ...any) {
+func (d *draft) refuseTail(e epoch.Entry, from Source, broker *model.BrokerRef, format string, args ...any) {
 	d.refuse(e, from, broker, format, args...)
 	lists.LastOrNil(d.refused).EmptyTail = true
 }
@@ -107,7 +108,7 @@ func (d *draft) addFromHeaders() {
 	}
 	log := d.log
 	for _, a := range log.Anomalies.Kept {
-		if a.Kind != replica.EpochOutOfLine {
+		if a.Kind != anomaly.EpochOutOfLine {
 			continue
 		}
 		var written int32
@@ -118,7 +119,7 @@ func (d *draft) addFromHeaders() {
 			"suspect: a single batch (%s, position %d of %s) has epoch %d, while the adjacent batches have %s; nothing confirms this epoch, and the CRC does not cover it",
 			words.Offsets(a.From, a.To), a.Position, log.Segments[a.Segment].Log.Name, written, a.Want)
 	}
-	if n := log.Anomalies.Counts[replica.EpochOutOfLine]; n > 0 {
+	if n := log.Anomalies.Counts[anomaly.EpochOutOfLine]; n > 0 {
 		d.note("%d suspect epoch(s) in batch headers were ignored; a broker that recovers these segments would use them", n)
 	}
 	if log.HasLegacy && d.lineage.Latest() < 0 {
@@ -195,7 +196,7 @@ func (d *draft) emptyTail(e epoch.Entry, keep bool) {
 }
 
 // tailFromMetadata is like emptyTail, for an epoch that appears only in the metadata.
-func (d *draft) tailFromMetadata(p *incident.Partition) {
+func (d *draft) tailFromMetadata(p *model.Partition) {
 	c := NewestLeadership(p)
 	if c == nil || p.Stale || !d.copy.Broker.Known || c.Leader != d.copy.Broker.ID || c.Uncertain || c.LeaderEpoch <= d.latest() || d.end < 0 {
 		return

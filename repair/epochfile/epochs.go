@@ -7,7 +7,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
@@ -30,15 +30,15 @@ const (
 type EpochEntry struct {
 	epoch.Entry
 	Source Source
-	Broker *incident.BrokerRef // set if the source is a sibling
-	Said   string              // the evidence, in one sentence
+	Broker *model.BrokerRef // set if the source is a sibling
+	Said   string           // the evidence, in one sentence
 }
 
 // RefusedEntry is an entry of some source that the new file omits.
 type RefusedEntry struct {
 	epoch.Entry
 	Source Source
-	Broker *incident.BrokerRef // set if the source is a sibling
+	Broker *model.BrokerRef // set if the source is a sibling
 	// EmptyTail marks the normal entry that a leader has at its log end if it wrote nothing.
 	EmptyTail bool
 	Why       string
@@ -71,7 +71,7 @@ type Input struct {
 type EpochPlan struct {
 	Partition string // "t-0"
 	TopicID   string // "" if unknown
-	Broker    incident.BrokerRef
+	Broker    model.BrokerRef
 	State     replica.State
 	Dir       string // shown path of the partition directory
 	HostDir   string // Dir as a path on this machine; "" if the tree is not on disk
@@ -157,7 +157,7 @@ func (p *EpochPlan) whyRemoved(e epoch.Entry) string {
 
 // PlanEpochs regenerates the leader-epoch-checkpoint of one copy of p, which must have been read without error. The
 // other directories of p are its siblings. The error is a failed read, or a *NoRemoteEpochs.
-func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, opt EpochOptions) (*EpochPlan, error) {
+func PlanEpochs(ctx context.Context, p *model.Partition, c *model.Copy, opt EpochOptions) (*EpochPlan, error) {
 	out, refusal, err := regenerate(ctx, p, c, opt)
 	if refusal != nil {
 		return nil, refusal
@@ -166,7 +166,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 }
 
 // regenerate is PlanEpochs. With a refusal, the plan describes only the local part of the log, and must not be written.
-func regenerate(ctx context.Context, p *incident.Partition, c *incident.Copy, opt EpochOptions) (out *EpochPlan, refusal *NoRemoteEpochs, err error) {
+func regenerate(ctx context.Context, p *model.Partition, c *model.Copy, opt EpochOptions) (out *EpochPlan, refusal *NoRemoteEpochs, err error) {
 	read := &logread.Reader{Ctx: ctx}
 	own := newFacts(read, p, c, !opt.HeadersOnly)
 	if err := read.Err(); err != nil {
@@ -218,18 +218,18 @@ func regenerate(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 }
 
 // siblings returns the partition's other live and future directories.
-func siblings(p *incident.Partition, c *incident.Copy) []*incident.Copy {
-	return lists.Filter(p.Copies, func(o *incident.Copy) bool { return o != c && o.State.Served() })
+func siblings(p *model.Partition, c *model.Copy) []*model.Copy {
+	return lists.Filter(p.Copies, func(o *model.Copy) bool { return o != c && o.State.Served() })
 }
 
 // Regenerates reports whether a broker uses, or will use, the leader-epoch-checkpoint of this copy.
-func Regenerates(c *incident.Copy) bool {
+func Regenerates(c *model.Copy) bool {
 	return c.State.Served() || c.State == replica.Stray
 }
 
 // ForNewLog returns the entries for a new log with offsets [start, end) that follows the history of chosen. It applies
 // the rules of PlanEpochs. startLine says whether the log gets a line in log-start-offset-checkpoint.
-func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Copy, lineage epoch.Lineage, start, end int64, startLine bool) (epoch.Cache, error) {
+func ForNewLog(read *logread.Reader, p *model.Partition, chosen *model.Copy, lineage epoch.Lineage, start, end int64, startLine bool) (epoch.Cache, error) {
 	own := newFacts(read, p, chosen, true)
 	if own == nil {
 		return nil, read.Err()
@@ -240,7 +240,7 @@ func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Cop
 	}
 	d := &draft{facts: own, cut: own.cutOffset()}
 	d.addOwn(false)
-	d.addFromSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return !c.Readable() }))
+	d.addFromSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *model.Copy) bool { return !c.Readable() }))
 	if refusal := d.addRemote(p); refusal != nil {
 		return nil, refusal
 	}
@@ -249,6 +249,6 @@ func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Cop
 }
 
 // ForRepair is PlanEpochs as part of a whole repair plan. With a refusal, the result must not be written.
-func ForRepair(ctx context.Context, p *incident.Partition, c *incident.Copy) (*EpochPlan, *NoRemoteEpochs, error) {
+func ForRepair(ctx context.Context, p *model.Partition, c *model.Copy) (*EpochPlan, *NoRemoteEpochs, error) {
 	return regenerate(ctx, p, c, EpochOptions{KeepEmptyTail: true, ownFilesOnly: true})
 }

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/extent"
@@ -21,7 +21,7 @@ import (
 // facts are what one copy says about its own leader epochs.
 type facts struct {
 	*logread.Reader
-	copy    *incident.Copy
+	copy    *model.Copy
 	log     *replica.Log
 	lineage epoch.Lineage // batches in file order, ascending offsets; suspect epochs corrected
 	// start is the log start offset that a broker uses, and startSource its origin. It may lie below the first
@@ -42,7 +42,7 @@ type facts struct {
 }
 
 // FileDenied reports whether kafsck has no permission to read a copy or its leader-epoch-checkpoint.
-func FileDenied(c *incident.Copy) bool {
+func FileDenied(c *model.Copy) bool {
 	if c.Err != nil {
 		return errors.Is(c.Err, fs.ErrPermission)
 	}
@@ -50,7 +50,7 @@ func FileDenied(c *incident.Copy) bool {
 	return f != nil && errors.Is(f.Err, fs.ErrPermission)
 }
 
-func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, useFile bool) *facts {
+func newFacts(read *logread.Reader, p *model.Partition, c *model.Copy, useFile bool) *facts {
 	if c.Err != nil {
 		read.Check(fmt.Errorf("%s: %w", c.Dir, c.Err))
 		return nil
@@ -233,7 +233,7 @@ func (f *facts) contradiction(e epoch.Entry) string {
 
 // findUnconfirmedEpochs notes the epochs that only one header field supports. Package incident has already
 // corrected those that are contradicted; the rest are used.
-func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
+func findUnconfirmedEpochs(p *model.Partition, f *facts) {
 	for r := range lists.Pointers(f.log.ShortRuns) {
 		if r.Batches > 1 || f.fromFile.Has(r.Epoch) || confirmed(p, f, r) {
 			continue
@@ -244,11 +244,11 @@ func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
 }
 
 // confirmed reports whether the metadata or another replica know an epoch.
-func confirmed(p *incident.Partition, f *facts, r *replica.Run) bool {
+func confirmed(p *model.Partition, f *facts, r *replica.Run) bool {
 	if c := NewestLeadership(p); c != nil && !c.Uncertain && r.Epoch <= c.LeaderEpoch {
 		return true
 	}
-	return slices.ContainsFunc(siblings(p, f.copy), func(o *incident.Copy) bool {
+	return slices.ContainsFunc(siblings(p, f.copy), func(o *model.Copy) bool {
 		return o.Readable() && (o.Log.Lineage.Has(r.Epoch) || o.Log.Credible().Has(r.Epoch))
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/check"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/remoteepochs"
@@ -20,7 +20,7 @@ type NoRemoteEpochs struct {
 func (e *NoRemoteEpochs) Error() string { return e.Why + ". " + e.Advice }
 
 // addRemote replaces the entries below the first local batch by those of the log's remote part, if it has one.
-func (d *draft) addRemote(p *incident.Partition) *NoRemoteEpochs {
+func (d *draft) addRemote(p *model.Partition) *NoRemoteEpochs {
 	remote := p.RemoteEpochsOf(d.copy)
 	if remote == nil {
 		return nil
@@ -48,7 +48,7 @@ func (d *draft) addRemote(p *incident.Partition) *NoRemoteEpochs {
 	return nil
 }
 
-func remoteEntry(p *incident.Partition, e remoteepochs.Entry) EpochEntry {
+func remoteEntry(p *model.Partition, e remoteepochs.Entry) EpochEntry {
 	switch {
 	case e.Source == nil:
 		return EpochEntry{Entry: e.Entry, Source: Headers, Said: fmt.Sprintf("batches: the first local batch has epoch %d", e.Epoch)}
@@ -62,7 +62,7 @@ func remoteEntry(p *incident.Partition, e remoteepochs.Entry) EpochEntry {
 }
 
 // warning says why the new file may not be installed on a broker, or is "".
-func (d *draft) warning(p *incident.Partition) string {
+func (d *draft) warning(p *model.Partition) string {
 	if len(d.log.Segments) == 0 {
 		return ""
 	}

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // sibling is another copy of the partition and what both logs share.
@@ -27,7 +27,7 @@ func (s *sibling) name() string { return "broker " + s.copy.Broker.Name }
 // addFromSiblings adds what other replicas know about offsets for which this log has no batch. The earliest start of
 // an epoch is tried first, because a later one comes from a replica that caught up after the cleaner had removed the
 // first batches of that epoch.
-func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) {
+func (d *draft) addFromSiblings(p *model.Partition, copies []*model.Copy) {
 	type offer struct {
 		EpochEntry
 		from *sibling
@@ -175,7 +175,7 @@ func (d *draft) compare(s *sibling) {
 }
 
 // contradict reports whether two intact blocks have different epochs.
-func contradict(x, y *replica.Block) bool {
+func contradict(x, y *block.Block) bool {
 	return x.Whole() && y.Whole() && x.Epoch >= 0 && y.Epoch >= 0 && x.Epoch != y.Epoch
 }
 

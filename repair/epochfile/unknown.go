@@ -4,21 +4,22 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // damageKinds are the anomalies that hide a batch's epoch.
-var damageKinds = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.TornTail, replica.EmbeddedBatch}
+var damageKinds = []anomaly.Kind{anomaly.BadChecksum, anomaly.JunkBytes, anomaly.ZeroHole, anomaly.TornTail, anomaly.EmbeddedBatch}
 
 func (d *draft) addUnknown(format string, args ...any) {
 	d.unknowns = append(d.unknowns, fmt.Sprintf(format, args...))
 }
 
 // listUnknowns lists what the inputs cannot determine about the new file.
-func (d *draft) listUnknowns(p *incident.Partition) {
+func (d *draft) listUnknowns(p *model.Partition) {
 	switch {
 	case d.log.Batches == 0 && d.end > 0 && len(d.entries) == 0:
 		d.addUnknown("this log has no batches, so the epochs before its end, offset %d, cannot be determined", d.end)
@@ -85,13 +86,13 @@ func (d *draft) unknownStarts() {
 
 // damaged reports whether something unreadable lies in the offsets [from, to).
 func (d *draft) damaged(from, to int64) bool {
-	return d.log.Anomalies.Any(func(a replica.Anomaly) bool {
+	return d.log.Anomalies.Any(func(a anomaly.Anomaly) bool {
 		return slices.Contains(damageKinds, a.Kind) && a.From < to && a.To > from
 	})
 }
 
 // NewestLeadership returns the partition's latest change in the metadata, or nil.
-func NewestLeadership(p *incident.Partition) *kraft.Change {
+func NewestLeadership(p *model.Partition) *kraft.Change {
 	if p.Ruling.Removed || len(p.Changes) == 0 {
 		return nil
 	}
@@ -100,5 +101,5 @@ func NewestLeadership(p *incident.Partition) *kraft.Change {
 
 // IsDamaged reports whether a log has unreadable bytes.
 func IsDamaged(l *replica.Log) bool {
-	return slices.ContainsFunc(damageKinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
+	return slices.ContainsFunc(damageKinds, func(k anomaly.Kind) bool { return l.Anomalies.Counts[k] > 0 })
 }

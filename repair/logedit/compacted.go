@@ -4,13 +4,15 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/missed"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/splice"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // isMissing reports whether the offsets [from, to) between two batches should exist. Gaps are normal in a compacted
@@ -28,8 +30,8 @@ func (s *editor) isMissing(from, to int64) bool {
 func (s *editor) filesShowMissing(from, to int64) bool {
 	isAfterCompaction := s.log.Sparse && !s.Partition.Compacted() && to > s.log.DenseFrom()
 	return isAfterCompaction || from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
-		s.log.Anomalies.Any(func(a replica.Anomaly) bool {
-			return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
+		s.log.Anomalies.Any(func(a anomaly.Anomaly) bool {
+			return a.Kind == anomaly.IndexPointsNowhere && a.From >= from && a.From < to
 		})
 }
 
@@ -45,7 +47,7 @@ func (s *editor) preallocated(h *hole) bool {
 }
 
 // LostValues returns the offsets at which another replica has the latest value of a key and c does not.
-func LostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
+func LostValues(p *model.Partition, c *model.Copy) (out []replica.Span) {
 	for d := range lists.Pointers(p.Divergences) {
 		if d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == c || d.Bad == 1 && d.B == c) {
 			out = append(out, replica.Span{From: d.From, To: d.To})
@@ -55,8 +57,8 @@ func LostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
 }
 
 // forks reports whether this replica and o diverge below an offset, from each other or from the leader.
-func (s *editor) forks(o *incident.Copy, below int64) bool {
-	return slices.ContainsFunc(s.Partition.Divergences, func(d incident.Divergence) bool {
+func (s *editor) forks(o *model.Copy, below int64) bool {
+	return slices.ContainsFunc(s.Partition.Divergences, func(d model.Divergence) bool {
 		mine, theirs := d.A == s.Copy || d.B == s.Copy, d.A == o || d.B == o
 		return (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict) && d.From < below &&
 			(mine && theirs || d.Ruled && (d.B == s.Copy || d.B == o))
@@ -101,7 +103,7 @@ func (s *editor) checkCleaning() {
 		switch risk := assemble.DescribeRevival(r, name); {
 		case risk != "":
 			s.warn(risk + ". It is safer to let the broker fetch this replica again")
-		case incident.MayHaveMissed(s.Partition, o, s.Copy):
+		case missed.MayHaveMissed(s.Partition, o, s.Copy):
 			s.warn("this may bring back deleted keys and aborted records, because " + name + " was out of sync for longer than delete.retention.ms")
 		case fewer:
 			s.warn(name + " has less data at these offsets than this log had, so records may still be missing, including tombstones and markers")

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/logs/placement"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // maxDuplicates bounds the duplicates of a hole that are examined one by one, each with its own lookups.
@@ -49,7 +50,7 @@ func (s *editor) areReplacedSegments(h *hole) bool {
 		if d.Base < s.log.Segments[d.Segment].BaseOffset { // Kafka wrote no such batch, so its offset is damaged
 			return false
 		}
-		kept := s.Find(s.Copy.Log, d.Base, func(b *replica.Block) bool { return b.Flaws == 0 && b.Base == d.Base })
+		kept := s.Find(s.Copy.Log, d.Base, func(b *block.Block) bool { return b.Flaws == 0 && b.Base == d.Base })
 		if kept != nil && kept.Epoch != d.WrittenEpoch {
 			return false
 		}
@@ -58,14 +59,14 @@ func (s *editor) areReplacedSegments(h *hole) bool {
 	return isCleaned
 }
 
-func repeats(d, b *replica.Block) bool {
+func repeats(d, b *block.Block) bool {
 	return b.Whole() && b.CRC == d.CRC && b.Base == d.WrittenBase && b.Length == d.Length
 }
 
 // duplicateLoss returns the records lost by dropping d, the later of two batches with offsets [from, to).
-func (s *editor) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss {
+func (s *editor) duplicateLoss(d *block.Block, from, to int64) []plan.PlanLoss {
 	holds := func(l *replica.Log) bool {
-		return s.Find(l, from, func(b *replica.Block) bool {
+		return s.Find(l, from, func(b *block.Block) bool {
 			return repeats(d, b) && (l != s.Copy.Log || placement.PlaceOf(b) != placement.PlaceOf(d))
 		}) != nil
 	}
@@ -83,8 +84,8 @@ func (s *editor) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss
 
 // firstIsRight reports whether the earlier batch at the offsets of d is certainly the right one: d only repeats it, or
 // another replica has it.
-func (s *editor) firstIsRight(d *replica.Block) bool {
-	first := s.Find(s.Copy.Log, d.Base, func(b *replica.Block) bool { return b.Flaws == 0 })
+func (s *editor) firstIsRight(d *block.Block) bool {
+	first := s.Find(s.Copy.Log, d.Base, func(b *block.Block) bool { return b.Flaws == 0 })
 	return first != nil && (repeats(d, first) && first.Epoch == d.WrittenEpoch ||
 		slices.ContainsFunc(s.donors, func(o *replica.Log) bool { return s.Find(o, d.Base, first.Same) != nil }))
 }

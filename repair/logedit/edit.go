@@ -6,7 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/placement"
 	"kafsck/internal/logs/splice"
@@ -14,6 +14,7 @@ import (
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // MaxHoles bounds the damaged places of one log that a plan repairs. More are a case for salvage.
@@ -22,11 +23,11 @@ const MaxHoles = 4096
 // Input is a replica to repair.
 type Input struct {
 	*assemble.Planner
-	Partition *incident.Partition
-	Copy      *incident.Copy
-	Others    []*incident.Copy // the readable live replicas on other brokers
+	Partition *model.Partition
+	Copy      *model.Copy
+	Others    []*model.Copy // the readable live replicas on other brokers
 	// Holders returns the replicas in Others that have a broker id and that the plan does not cut below offset.
-	Holders     func(offset int64) []*incident.Copy
+	Holders     func(offset int64) []*model.Copy
 	CutAt       int64 // batches from this offset on are dropped; MaxInt64 for none
 	LatestEpoch int32 // of the regenerated epoch checkpoint
 	// RestoresOldest asks for the segments that were removed from the start of a local log.
@@ -41,15 +42,15 @@ type Result struct {
 	Evidence []string
 	Segments []Segment // nil if nothing changes
 
-	End       int64           // the offset after the last batch
-	Changed   int64           // the first offset whose record changes, or -1
-	Truncated bool            // CutAt drops batches
-	Reclean   int64           // the first offset of batches that were cleaned at another time, or MaxInt64
-	Kept      epoch.Lineage   // the batches that stay
-	Placed    []replica.Block // the batches that are copied from a donor or reordered
-	Filled    []replica.Span  // holes that are at least partly filled
-	Restored  []replica.Span  // offsets that are complete again
-	Lacking   []replica.Span  // offsets that stay missing or are dropped
+	End       int64          // the offset after the last batch
+	Changed   int64          // the first offset whose record changes, or -1
+	Truncated bool           // CutAt drops batches
+	Reclean   int64          // the first offset of batches that were cleaned at another time, or MaxInt64
+	Kept      epoch.Lineage  // the batches that stay
+	Placed    []block.Block  // the batches that are copied from a donor or reordered
+	Filled    []replica.Span // holes that are at least partly filled
+	Restored  []replica.Span // offsets that are complete again
+	Lacking   []replica.Span // offsets that stay missing or are dropped
 
 	Unresolved map[finding.Code]bool // findings that still apply afterwards
 	TooDamaged bool                  // there are more than MaxHoles
@@ -62,16 +63,16 @@ type editor struct {
 	log    *placement.Log
 	target *splice.Target
 	donors []*replica.Log // the logs of Others
-	copyOf map[*replica.Log]*incident.Copy
+	copyOf map[*replica.Log]*model.Copy
 
 	keep       []stretch // in file order
 	tail       []int64   // by segment: where a torn or zero tail begins, else its size
 	scanned    []int64   // by segment: how far the scan has come
 	holes      []*hole
-	last       *replica.Block // the last batch that stays
-	pending    *hole          // the open hole: the bytes since the batch in last
-	gapsLeft   bool           // some gaps were not recorded as holes
-	cut        replica.Span   // the offsets that CutAt drops
+	last       *block.Block // the last batch that stays
+	pending    *hole        // the open hole: the bytes since the batch in last
+	gapsLeft   bool         // some gaps were not recorded as holes
+	cut        replica.Span // the offsets that CutAt drops
 	cutRecords int64
 	clauses    []string // what the action does, one for each place
 
@@ -89,18 +90,18 @@ type hole struct {
 	splice.Hole
 	placement.Place // where it begins
 	kind            holeKind
-	blocks          int             // damaged batches
-	records         int64           // as their headers claim; -1 if unknown
-	sum             uint32          // sum of the CRCs in Headers, or of the suspectEpoch batches
-	epoch           int32           // the highest epoch that its suspectEpoch batches claim
-	lost            bool            // the bytes may have been records: they are not just a torn end or harmless zeros
-	junk            bool            // it ends the log with bytes that a crash cannot explain
-	unproven        bool            // it has batches that may be the value of a destroyed record
-	intact          bool            // some batch in it passes its CRC
-	duplicates      []replica.Block // the first maxDuplicates batches that repeat earlier offsets
-	moreDuplicates  int             // the number of further duplicates
-	repeated        replica.Span    // from the first offset of all duplicates to the last
-	claimed         []replica.Span  // the offsets in the headers of the other batches that pass their CRC
+	blocks          int            // damaged batches
+	records         int64          // as their headers claim; -1 if unknown
+	sum             uint32         // sum of the CRCs in Headers, or of the suspectEpoch batches
+	epoch           int32          // the highest epoch that its suspectEpoch batches claim
+	lost            bool           // the bytes may have been records: they are not just a torn end or harmless zeros
+	junk            bool           // it ends the log with bytes that a crash cannot explain
+	unproven        bool           // it has batches that may be the value of a destroyed record
+	intact          bool           // some batch in it passes its CRC
+	duplicates      []block.Block  // the first maxDuplicates batches that repeat earlier offsets
+	moreDuplicates  int            // the number of further duplicates
+	repeated        replica.Span   // from the first offset of all duplicates to the last
+	claimed         []replica.Span // the offsets in the headers of the other batches that pass their CRC
 
 	patch splice.Patch
 	// In a compacted log, same means that the patch has exactly the original batches. fewer means that it may lack
@@ -118,7 +119,7 @@ const (
 	excessiveEpoch // a suspectEpoch hole without a donor, whose epoch is above all others
 )
 
-func newHole(kind holeKind, prev *replica.Block, at placement.Place, from, to int64) *hole {
+func newHole(kind holeKind, prev *block.Block, at placement.Place, from, to int64) *hole {
 	return &hole{Hole: splice.Hole{Span: replica.Span{From: from, To: to}, Prev: prev}, Place: at, kind: kind}
 }
 
@@ -133,7 +134,7 @@ type stretch struct {
 
 func newEditor(in Input) *editor {
 	log := in.Copy.Log
-	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*incident.Copy{},
+	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*model.Copy{},
 		target:     splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
 		lostValues: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
 	for _, o := range in.Others {

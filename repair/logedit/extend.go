@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
@@ -13,6 +13,8 @@ import (
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // Extended describes a log after it has been extended with batches from other copies.
@@ -45,9 +47,9 @@ type extender struct {
 	obstacle  tails.Obstacle
 
 	layout   assemble.Layout
-	next     int64          // the offset after the batches so far
-	last     *replica.Block // the last of them
-	borrowed bool           // that batch is from another copy
+	next     int64        // the offset after the batches so far
+	last     *block.Block // the last of them
+	borrowed bool         // that batch is from another copy
 }
 
 // Extend merges a replica's intact batches with ranges from other copies. The copied ranges go into new segments, so
@@ -56,7 +58,7 @@ type extender struct {
 //	replica   | 0.log  0–699  torn |
 //	source    | 0.log  0–749       | 750.log  750–899 |
 //	result    | 0.log  0–699 | 700.log  700–749 | 750.log  750–899 |
-func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r *tails.Replica) (*Extended, tails.Obstacle) {
+func Extend(p *assemble.Planner, part *model.Partition, x *tails.Extension, r *tails.Replica) (*Extended, tails.Obstacle) {
 	log := r.Copy.Log
 	first := 0
 	for i, s := range log.Segments {
@@ -94,8 +96,8 @@ func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r
 // work in proportion to what the crash has lost. It returns the offset from which batches must be examined.
 func (s *extender) keepIntactStart(segment int) int64 {
 	c := s.replica.Copy
-	b := s.Find(c.Log, s.replica.From-1, func(b *replica.Block) bool { return b.Flaws == 0 && b.Segment == segment })
-	if b == nil || b.Position == 0 || c.Log.Anomalies.Any(func(a replica.Anomaly) bool {
+	b := s.Find(c.Log, s.replica.From-1, func(b *block.Block) bool { return b.Flaws == 0 && b.Segment == segment })
+	if b == nil || b.Position == 0 || c.Log.Anomalies.Any(func(a anomaly.Anomaly) bool {
 		return a.File == nil && a.Segment == segment && a.Length > 0 && a.Position < b.Position
 	}) {
 		return s.next
@@ -106,7 +108,7 @@ func (s *extender) keepIntactStart(segment int) int64 {
 }
 
 // keep adds one of the replica's own batches.
-func (s *extender) keep(b *replica.Block) {
+func (s *extender) keep(b *block.Block) {
 	base := s.replica.Copy.Log.Segments[b.Segment].BaseOffset
 	if base >= s.next && (s.last == nil || s.borrowed || s.last.Segment != b.Segment) {
 		s.layout.At(base)
@@ -154,7 +156,7 @@ func (s *extender) checkJunction(source *replica.Log) {
 	}
 }
 
-func (s *extender) add(b *replica.Block, piece plan.Piece) {
+func (s *extender) add(b *block.Block, piece plan.Piece) {
 	if s.last != nil && b.Epoch < s.last.Epoch {
 		s.obstacle = tails.Forked
 	}
@@ -167,7 +169,7 @@ func (s *extender) add(b *replica.Block, piece plan.Piece) {
 	}
 }
 
-func (s *extender) count(from *incident.Copy, b *replica.Block) {
+func (s *extender) count(from *model.Copy, b *block.Block) {
 	x := s.Action.Extended
 	if x.Bytes += b.Length; b.Control() {
 		s.Markers = true

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
@@ -83,9 +83,9 @@ func (r *Restoration) Needed() (list []replica.Span) {
 func (r *Restoration) IsCompacted() bool { return r.target.Compacted }
 
 // Fill plans the log with the batches of a donor. The result is nil if there is a cause against that.
-func (r *Restoration) Fill(donor *incident.Copy) (*Result, plan.Cause) {
+func (r *Restoration) Fill(donor *model.Copy) (*Result, plan.Cause) {
 	s := r.editor
-	s.Others = []*incident.Copy{donor}
+	s.Others = []*model.Copy{donor}
 	s.donors = []*replica.Log{donor.Log}
 	s.copyOf[donor.Log] = donor
 	// The donor is one file, so nothing else would divide the batches of several segments.

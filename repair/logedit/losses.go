@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/words"
@@ -34,7 +35,7 @@ func (s *editor) describeTornTail(at finding.Location) string {
 }
 
 // brokersWith returns the ids of the brokers whose logs satisfy has.
-func brokersWith(copies []*incident.Copy, has func(*replica.Log) bool) []int32 {
+func brokersWith(copies []*model.Copy, has func(*replica.Log) bool) []int32 {
 	ids := []int32{}
 	for _, o := range copies {
 		if o.Broker.Known && o.Broker.ID >= 0 && !slices.Contains(ids, o.Broker.ID) && has(o.Log) {
@@ -55,7 +56,7 @@ func (s *editor) holding(other *replica.Log, from, to int64) splice.Holding {
 }
 
 // holders returns the brokers whose copies have all of this log's records in [from, to).
-func (s *editor) holders(copies []*incident.Copy, from, to int64) []int32 {
+func (s *editor) holders(copies []*model.Copy, from, to int64) []int32 {
 	return brokersWith(copies, func(other *replica.Log) bool { return s.holding(other, from, to).Answer() == splice.Same })
 }
 
@@ -74,7 +75,7 @@ func (s *editor) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
 	for i, to := range bounds[1:] {
 		has := func(o *replica.Log) bool { return spans.OverlapsSorted(held[o], bounds[i], to) }
 		l := plan.PlanLoss{From: bounds[i], To: to, HeldBy: brokersWith(copies, has), Note: whole.Note}
-		if k := slices.IndexFunc(copies, func(o *incident.Copy) bool { return has(o.Log) }); k >= 0 {
+		if k := slices.IndexFunc(copies, func(o *model.Copy) bool { return has(o.Log) }); k >= 0 {
 			l.Note = ""
 			if n, exact, err := incident.EstimateRecords(copies[k], l.From, l.To); s.Check(err) && exact {
 				l.Records = &n

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/plantest"
-	"kafsck/repair/actions"
+	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
@@ -22,10 +22,10 @@ type outcome struct {
 	confirm bool
 }
 
-func repairOf(t *testing.T, opt actions.BuildOptions, replicas ...string) outcome {
+func repairOf(t *testing.T, opt repair.BuildOptions, replicas ...string) outcome {
 	t.Helper()
 	disks := plantest.Draw(t, replicas...)
-	p, err := actions.Build(t.Context(), disks.Open(t), opt)
+	p, err := repair.Build(t.Context(), disks.Open(t), opt)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func checkRules(t *testing.T, rules []rule) {
 	t.Parallel()
 	for _, r := range rules {
 		t.Run(r.name, func(t *testing.T) {
-			if got := repairOf(t, actions.BuildOptions{}, r.replicas...); got != r.want {
+			if got := repairOf(t, repair.BuildOptions{}, r.replicas...); got != r.want {
 				t.Errorf("%q\n got %+v\nwant %+v", r.replicas, got, r.want)
 			}
 		})
@@ -154,7 +154,7 @@ func TestOldSegmentsBesideCompactedOne(t *testing.T) {
 // A batch below its segment's name has a damaged offset, so the cleaner does not excuse its loss.
 func TestBatchBelowItsSegmentIsNoOldSegment(t *testing.T) {
 	t.Parallel()
-	p, err := actions.Build(t.Context(), plantest.Draw(t, "|0 10-19(deltas=9) |20 4-7 30-39 | 40-49 cleaner=40").Open(t), actions.BuildOptions{})
+	p, err := repair.Build(t.Context(), plantest.Draw(t, "|0 10-19(deltas=9) |20 4-7 30-39 | 40-49 cleaner=40").Open(t), repair.BuildOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestBatchBelowItsSegmentIsNoOldSegment(t *testing.T) {
 
 func TestDroppedBatchWithValidCRCIsNamed(t *testing.T) {
 	t.Parallel()
-	p, err := actions.Build(t.Context(), plantest.Draw(t, "0-9 |10 50-59 60-69 | 30-39 40-49 | 50-59 60-69").Open(t), actions.BuildOptions{})
+	p, err := repair.Build(t.Context(), plantest.Draw(t, "0-9 |10 50-59 60-69 | 30-39 40-49 | 50-59 60-69").Open(t), repair.BuildOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +230,7 @@ func TestLostRecordsAreCounted(t *testing.T) {
 		{"Zeros do not show how many records they replaced", []string{"0-9 zeros 20-29"}, []int64{-1}},
 		{"A replica that has a part of the loss supplies the count of that part", []string{"0-9 10-19! 20-29! 30-39", "0-9 10-19"}, []int64{10, -1}},
 	} {
-		p, err := actions.Build(t.Context(), plantest.Draw(t, r.replicas...).Open(t), actions.BuildOptions{})
+		p, err := repair.Build(t.Context(), plantest.Draw(t, r.replicas...).Open(t), repair.BuildOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,8 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/placement"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // scan reads the log once and decides which bytes to keep.
@@ -17,10 +19,10 @@ func (s *editor) scan() {
 		s.tail[i] = s.size(i)
 	}
 	for _, a := range s.log.Anomalies.Kept {
-		if a.Kind == replica.ZeroTail || a.Kind == replica.TornTail {
+		if a.Kind == anomaly.ZeroTail || a.Kind == anomaly.TornTail {
 			s.tail[a.Segment] = min(s.tail[a.Segment], a.Position)
 		}
-		if a.Kind == replica.TxnDataWithoutMarker {
+		if a.Kind == anomaly.TxnDataWithoutMarker {
 			s.markers = append(s.markers, a.To-1)
 		}
 	}
@@ -38,7 +40,7 @@ func (s *editor) size(segment int) int64 { return max(s.log.Segments[segment].Lo
 // addBatch classifies the next block as cut, damaged or kept.
 func (s *editor) addBatch(b *placement.Batch) {
 	switch at := placement.PlaceOf(&b.Block); {
-	case b.Base >= s.CutAt && b.Flaws&replica.Unreadable == 0:
+	case b.Base >= s.CutAt && b.Flaws&block.Unreadable == 0:
 		if !s.Truncated {
 			s.Truncated, s.cut.From = true, b.Base
 		}
@@ -58,10 +60,10 @@ func (s *editor) addBatch(b *placement.Batch) {
 
 // trackEpoch groups consecutive batches with a suspect epoch into a hole. It returns that hole, or nil if the epoch of
 // b is not suspect.
-func (s *editor) trackEpoch(b *replica.Block) *hole {
+func (s *editor) trackEpoch(b *block.Block) *hole {
 	h := s.lastHole()
 	open := h != nil && h.kind == suspectEpoch && h.Next == nil
-	if b.Flaws&replica.SuspectEpoch == 0 {
+	if b.Flaws&block.SuspectEpoch == 0 {
 		if open {
 			h.Next = b
 		}
@@ -86,7 +88,7 @@ func (s *editor) lastHole() *hole {
 }
 
 // keepBatch adds a batch to the bytes that stay. A stretch ends at every hole, so that a patch can go between.
-func (s *editor) keepBatch(b *replica.Block, suspect *hole) {
+func (s *editor) keepBatch(b *block.Block, suspect *hole) {
 	h, e := s.lastHole(), placement.ExtentOf(b)
 	if last := lists.LastOrNil(s.keep); last != nil && last.suspect == suspect && last.End() == e.Place && (h == nil || h.Place != e.Place) {
 		last.Length += b.Length
@@ -118,14 +120,14 @@ func (s *editor) addUnusable(b *placement.Batch) {
 	}
 	h.lost, h.unproven = true, h.unproven || b.Class == placement.Unconfirmed
 	h.blocks++
-	if b.Flaws == replica.BadCRC && len(h.Headers) < MaxHoles {
+	if b.Flaws == block.BadCRC && len(h.Headers) < MaxHoles {
 		h.Headers, h.sum = append(h.Headers, b.Block), h.sum+b.CRC
 	}
-	if b.Astray() || b.Flaws&(replica.BadCRC|replica.Unreadable) == 0 {
+	if b.Astray() || b.Flaws&(block.BadCRC|block.Unreadable) == 0 {
 		h.intact = true
 		h.claim(&b.Block)
 	}
-	if h.unproven || b.Records < 0 || b.Flaws&replica.Unreadable != 0 {
+	if h.unproven || b.Records < 0 || b.Flaws&block.Unreadable != 0 {
 		h.records = -1
 	} else if h.records >= 0 {
 		h.records += int64(b.Records)
@@ -134,9 +136,9 @@ func (s *editor) addUnusable(b *placement.Batch) {
 }
 
 // isZeros reports whether a block has only zero bytes.
-func (s *editor) isZeros(b *replica.Block) bool {
-	return s.log.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.ZeroHole && a.Segment == b.Segment && a.Position <= b.Position && a.Position+a.Length >= b.Position+b.Length
+func (s *editor) isZeros(b *block.Block) bool {
+	return s.log.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.ZeroHole && a.Segment == b.Segment && a.Position <= b.Position && a.Position+a.Length >= b.Position+b.Length
 	})
 }
 
@@ -157,7 +159,7 @@ func (s *editor) keptEnd() int64 {
 
 // closeHole ends the open hole before the batch next, which is nil at the end of the log. If no hole is open, it adds
 // one for offsets that are missing there.
-func (s *editor) closeHole(seg int, next *replica.Block) {
+func (s *editor) closeHole(seg int, next *block.Block) {
 	from := 0
 	if s.last != nil {
 		from = s.last.Segment
@@ -201,7 +203,7 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 }
 
 // lacksFirstBatches reports whether next is the first batch, and offsets above the log start are missing before it.
-func (s *editor) lacksFirstBatches(next *replica.Block) bool {
+func (s *editor) lacksFirstBatches(next *block.Block) bool {
 	if s.last != nil {
 		return false
 	}
@@ -220,17 +222,17 @@ func (s *editor) orphansIn(from, to int64) []int64 {
 func (s *editor) junkIn(segment int, from, to int64) bool {
 	kept := 0
 	for _, a := range s.log.Anomalies.Kept {
-		if a.Kind == replica.JunkBytes || a.Kind == replica.EmbeddedBatch {
+		if a.Kind == anomaly.JunkBytes || a.Kind == anomaly.EmbeddedBatch {
 			if kept++; a.Segment == segment && a.Position < to && a.Position+a.Length > from {
 				return true
 			}
 		}
 	}
-	return kept < s.log.Anomalies.Counts[replica.JunkBytes]+s.log.Anomalies.Counts[replica.EmbeddedBatch]
+	return kept < s.log.Anomalies.Counts[anomaly.JunkBytes]+s.log.Anomalies.Counts[anomaly.EmbeddedBatch]
 }
 
 // missingMarkers adds a hole for each abort marker that is missing right before next.
-func (s *editor) missingMarkers(next *replica.Block) {
+func (s *editor) missingMarkers(next *block.Block) {
 	if next == nil || s.last == nil {
 		return
 	}
@@ -255,7 +257,7 @@ func (s *editor) addHole(h *hole) {
 }
 
 // claim notes the offsets that the header of a batch has. Beyond MaxHoles ranges, the last one includes all others.
-func (h *hole) claim(b *replica.Block) {
+func (h *hole) claim(b *block.Block) {
 	from := min(b.WrittenBase, math.MaxInt64-math.MaxInt32-1)
 	s := replica.Span{From: from, To: from + min(max(b.WrittenSpan(), 1), math.MaxInt32)}
 	last := lists.LastOrNil(h.claimed)

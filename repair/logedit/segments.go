@@ -5,14 +5,14 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Segment describes what happens to one .log file.
@@ -28,7 +28,7 @@ func (s Segment) differs() bool { return s.Changed || s.Dropped }
 
 // compare returns what happens to each .log file of a copy under a new layout. A file that the layout lacks is dropped,
 // so the layout must also include the empty segments that stay.
-func compare(p *assemble.Planner, c *incident.Copy, layout assemble.Layout) (out []Segment) {
+func compare(p *assemble.Planner, c *model.Copy, layout assemble.Layout) (out []Segment) {
 	for _, s := range layout {
 		out = append(out, Segment{Base: s.Base, Name: assemble.LogName(s.Base), Pieces: s.Pieces, Changed: true})
 	}
@@ -44,7 +44,7 @@ func compare(p *assemble.Planner, c *incident.Copy, layout assemble.Layout) (out
 }
 
 // entireFile returns the pieces for all bytes of a segment.
-func entireFile(p *assemble.Planner, c *incident.Copy, segment int) []plan.Piece {
+func entireFile(p *assemble.Planner, c *model.Copy, segment int) []plan.Piece {
 	if size := c.Log.Segments[segment].Log.Size; size > 0 {
 		return []plan.Piece{p.Piece(c, placement.Extent{Place: placement.Place{Segment: segment}, Length: size})}
 	}
@@ -163,12 +163,12 @@ func (s *editor) segmentFor(h *hole, i int) int64 {
 
 // Split divides the segments whose offsets do not fit their index, as LocalLog.splitOverflowedSegment does. Each
 // further part is named after its first batch. Split returns nil if no segment needs that, or if the log is damaged.
-func Split(p *assemble.Planner, c *incident.Copy) *Result {
+func Split(p *assemble.Planner, c *model.Copy) *Result {
 	r := &Result{Changed: -1, Reclean: math.MaxInt64}
 	var layout assemble.Layout
 	var base, bytes int64
 	for b := range p.Blocks(c.Log, math.MinInt64, math.MaxInt64) {
-		if b.Flaws&^replica.SuspectEpoch != 0 {
+		if b.Flaws&^block.SuspectEpoch != 0 {
 			return nil
 		}
 		if base = max(base, c.Log.Segments[b.Segment].BaseOffset); !assemble.Indexable(base, b.Last) {

@@ -7,12 +7,16 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/internaltopic"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Resolver collects partitions, and then decides on their open transactions.
@@ -24,37 +28,37 @@ type Resolver struct {
 	ReadOnly bool
 
 	// evidence is what the logs show as the brokers will load them. Only that may lead to a marker.
-	evidence     incident.TransactionEvidence
+	evidence     txns.Evidence
 	partitions   []*partition
 	coordinators map[coordinatorKey]*partition
 }
 
 // partition is a partition that has transactions or belongs to __transaction_state.
 type partition struct {
-	*incident.Partition
+	*model.Partition
 	extension *tails.Extension // nil unless it crashed
-	longest   *incident.Copy
-	log       *replica.Log          // of longest
-	open      []replica.Transaction // transactions still open at the end of the result
+	longest   *model.Copy
+	log       *replica.Log               // of longest
+	open      []transactions.Transaction // transactions still open at the end of the result
 	readOnly  bool
 }
 
 type coordinatorKey struct {
-	cluster *incident.Cluster
+	cluster *model.Cluster
 	number  int32
 }
 
 // Result is the decision.
 type Result struct {
 	// Batches are to be appended to every replica of a partition.
-	Batches      map[*incident.Partition][]plan.NewBatch
+	Batches      map[*model.Partition][]plan.NewBatch
 	Transactions []plan.CrashTxn
 	StaleIDs     []plan.StaleID
 }
 
 // Add registers a partition. x is its extension, or nil if it did not crash. Add reports whether the Result may have
 // batches for the partition.
-func (r *Resolver) Add(p *incident.Partition, x *tails.Extension) (pending bool) {
+func (r *Resolver) Add(p *model.Partition, x *tails.Extension) (pending bool) {
 	q := &partition{Partition: p, extension: x, readOnly: r.ReadOnly}
 	if x != nil && x.Longest != nil {
 		q.longest = x.Longest
@@ -85,14 +89,14 @@ func (p *partition) writable() bool {
 
 // takesMarker reports whether a marker for t can be added. It cannot if another one may be missing among t's records.
 // Torn bytes after the last batch do not count, because they are dropped with any marker that they held.
-func (p *partition) takesMarker(t *replica.Transaction) bool {
+func (p *partition) takesMarker(t *transactions.Transaction) bool {
 	hasHole := t.Damaged || t.Gap && !p.Compacted()
 	return p.writable() && (!hasHole || p.extension.Replica(p.extension.Longest).From == p.extension.End)
 }
 
 // Resolve rereads the transactional logs and reads __transaction_state.
 func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result {
-	out := &Result{Batches: map[*incident.Partition][]plan.NewBatch{}}
+	out := &Result{Batches: map[*model.Partition][]plan.NewBatch{}}
 	if len(r.partitions) == 0 {
 		return out
 	}
@@ -111,7 +115,7 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 		}
 		out.StaleIDs = append(out.StaleIDs, plan.StaleID{TransactionalID: who.state.TransactionalID, Expired: home.writable()})
 	}
-	judge := inc.TransactionJudge(incident.TransactionOptions{})
+	judge := inc.TransactionJudge(txns.TransactionOptions{})
 	for _, p := range r.partitions {
 		for _, t := range p.open {
 			// An open transaction is normal in a partition that did not crash, unless its coordinator has lost records.
@@ -131,7 +135,7 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 }
 
 // end decides who ends an open transaction. outcome is nil if it is unknown.
-func (out *Result) end(p *partition, t *replica.Transaction, who *producer, outcome *incident.TransactionOutcome, writesMarker bool) {
+func (out *Result) end(p *partition, t *transactions.Transaction, who *producer, outcome *txns.Outcome, writesMarker bool) {
 	x := plan.CrashTxn{Topic: p.Topic, Partition: p.Number, ProducerID: t.ProducerID, First: t.First, Records: t.Records,
 		Outcome: plan.TxnUnknown, EndedBy: plan.ByOperator, ProducerEpoch: t.ProducerEpoch, CoordinatorEpoch: max(t.CoordinatorEpoch, 0)}
 	if who.state != nil {
@@ -163,7 +167,7 @@ func (out *Result) append(p *partition, n plan.NewBatch) {
 }
 
 // gather fills in r.evidence, and returns the state of each producer.
-func (r *Resolver) gather(read *logread.Reader, coordinator *incident.TransactionLog) *producers {
+func (r *Resolver) gather(read *logread.Reader, coordinator *topics.TransactionLog) *producers {
 	all := &producers{byID: map[producerKey]*producer{}}
 	newest := map[string]*producer{} // by cluster and transactional id
 	for t := range lists.Pointers(coordinator.Transactions) {
@@ -190,9 +194,9 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 			r.evidence.Expect(p.locate(t))
 		}
 	}
-	var recent []replica.Transaction
+	var recent []transactions.Transaction
 	for _, p := range r.partitions {
-		addMarker := func(t replica.Transaction) {
+		addMarker := func(t transactions.Transaction) {
 			if !t.FromIndex && (p.extension == nil || t.Marker < p.extension.End) {
 				who := all.of(p.Cluster, t.ProducerID)
 				who.epoch = max(who.epoch, t.MarkerEpoch)
@@ -202,7 +206,7 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 		recent = recent[:0]
 		for t := range logread.Each(read, p.log.Transactions(read.Ctx)) {
 			switch {
-			case t.State == replica.TransactionOpen:
+			case t.State == transactions.Open:
 			case r.FromBundles:
 				recent = append(recent[max(len(recent)+1-replica.MinBundledTransactions, 0):], t)
 			default:
@@ -217,8 +221,8 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 	return all
 }
 
-func (p *partition) locate(t replica.Transaction) incident.LocatedTransaction {
-	return incident.LocateTransaction(p.Partition, p.longest, t)
+func (p *partition) locate(t transactions.Transaction) txns.Located {
+	return txns.Locate(p.Partition, p.longest, t)
 }
 
 // findOpen lists the transactions that have records but no marker in the result. A .txnindex can survive a crash that
@@ -232,16 +236,16 @@ func (p *partition) findOpen(read *logread.Reader) {
 	if partlyRead || p.extension != nil && (p.log.Txns.AbortedByIndex > 0 || p.log.HasFlaws()) {
 		list = nil
 		for t := range logread.Each(read, p.log.Transactions(read.Ctx)) {
-			if t.State == replica.TransactionOpen || t.Marker >= end {
+			if t.State == transactions.Open || t.Marker >= end {
 				list = append(list, t)
 			}
 		}
 	}
-	p.open = lists.Without(list, func(t replica.Transaction) bool { return t.First < 0 || t.First >= end })
+	p.open = lists.Without(list, func(t transactions.Transaction) bool { return t.First < 0 || t.First >= end })
 }
 
 // survives reports whether a record of __transaction_state is in the log with which the brokers will start.
-func (r *Resolver) survives(t *incident.LoggedTransaction) bool {
+func (r *Resolver) survives(t *topics.LoggedTransaction) bool {
 	last := &t.Last
 	home := r.coordinators[coordinatorKey{last.Cluster, last.Partition}]
 	if home == nil || home.extension == nil {

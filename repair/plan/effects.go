@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/internal/base/words"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // PlanTxn is a transaction whose outcome differs between the input and the result.
@@ -25,9 +25,9 @@ type PlanTxn struct {
 }
 
 const (
-	TxnAborted   = string(replica.TransactionAborted)
-	TxnCommitted = string(replica.TransactionCommitted)
-	TxnOpen      = string(replica.TransactionOpen)
+	TxnAborted   = string(transactions.Aborted)
+	TxnCommitted = string(transactions.Committed)
+	TxnOpen      = string(transactions.Open)
 	TxnUnknown   = "unknown"
 )
 

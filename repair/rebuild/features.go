@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/releases"
 	"kafsck/logdir"
-	"kafsck/repair/actions"
+	"kafsck/repair"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )
@@ -30,11 +30,11 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 		for name := range remnant.Features {
 			levels[name], _ = remnant.FeatureAt(clusterstate.Now, name)
 		}
-		v, b.Plan.KafkaWhy = incident.FirstRelease(levels[plan.MetadataVersion]), "the older metadata have the features of that release"
+		v, b.Plan.KafkaWhy = model.FirstRelease(levels[plan.MetadataVersion]), "the older metadata have the features of that release"
 	case b.FromZooKeeper:
 		v, b.Plan.KafkaWhy = lastWithZooKeeper, "it is the last release with ZooKeeper"
 	case b.anyDir(func(d *logdir.LogDir) bool { return d.Bootstrap != nil }):
-		return &actions.NeedRelease{Why: "the new metadata must suit the brokers' release. Kafka 4.3 or older formatted them, but they may have been upgraded since"}
+		return &repair.NeedRelease{Why: "the new metadata must suit the brokers' release. Kafka 4.3 or older formatted them, but they may have been upgraded since"}
 	}
 	if v.Before(3, 3) {
 		return assemble.Refusef("kafsck writes metadata for Kafka 3.3 and later, not for %s. Upgrade the brokers, and name that release with --kafka", v)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/repair/assemble"
@@ -51,7 +52,7 @@ func (b *planner) remnants() (out []remnant, err error) {
 		}
 	}
 	// The earlier copies may contain ZooKeeper's data without any broker directory.
-	if earlier := b.opt.Earlier; earlier != nil && !slices.ContainsFunc(earlier.Clusters, (*incident.Cluster).StateFromZooKeeper) {
+	if earlier := b.opt.Earlier; earlier != nil && !slices.ContainsFunc(earlier.Clusters, (*model.Cluster).StateFromZooKeeper) {
 		state, err := earlier.StateInZooKeeper(b.Cluster)
 		if state == nil {
 			return out, err

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
@@ -22,7 +23,7 @@ import (
 type planner struct {
 	*assemble.Planner
 	inc *incident.Incident
-	*incident.Cluster
+	*model.Cluster
 	opt reinstate.Options
 	*plan.Rebuilt
 	release broker.Version // the oldest release that can run the result

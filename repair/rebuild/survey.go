@@ -7,7 +7,7 @@ import (
 	"kafsck/check"
 	"kafsck/diff"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
@@ -15,6 +15,7 @@ import (
 	"kafsck/repair/plan"
 	"kafsck/repair/reinstate"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // diskTopic is what the disks hold under one name and topic id.
@@ -31,10 +32,10 @@ type diskTopic struct {
 
 // diskPartition holds the copies that would become the replicas of one partition.
 type diskPartition struct {
-	*incident.Partition
-	copies []*incident.Copy
+	*model.Partition
+	copies []*model.Copy
 	// best lists the equally good copies that may become the leader.
-	best      []*incident.Copy
+	best      []*model.Copy
 	truncated []plan.Surplus
 	epoch     int32 // the highest in any copy
 	remote    bool  // it has records in remote storage
@@ -107,7 +108,7 @@ func (t *diskTopic) add(d *diskPartition) {
 
 // setAsideBrokers finds the brokers that were started with empty metadata. It recognizes them by most of their logs
 // being -stray.
-func setAsideBrokers(cl *incident.Cluster) map[int32]bool {
+func setAsideBrokers(cl *model.Cluster) map[int32]bool {
 	out := map[int32]bool{}
 	for _, node := range cl.Brokers {
 		count := map[logdir.DirState]int{}
@@ -124,7 +125,7 @@ func setAsideBrokers(cl *incident.Cluster) map[int32]bool {
 }
 
 // examine chooses the replicas and the possible leaders of a partition. It returns nil if there is no replica.
-func (b *planner) examine(p *incident.Partition, setAside map[int32]bool) *diskPartition {
+func (b *planner) examine(p *model.Partition, setAside map[int32]bool) *diskPartition {
 	d := &diskPartition{Partition: p, copies: p.Live(), epoch: -1}
 	noneLive := len(d.copies) == 0
 	for _, c := range p.Copies {
@@ -135,14 +136,14 @@ func (b *planner) examine(p *incident.Partition, setAside map[int32]bool) *diskP
 			d.obstacle = assemble.Refusef("broker %s has two directories of %s, and would not start. Repair that first with kafsck repair plan", c.Broker.Name, p.Name)
 		}
 	}
-	strays := lists.Without(p.Copies, func(c *incident.Copy) bool {
+	strays := lists.Without(p.Copies, func(c *model.Copy) bool {
 		// Any other -stray directory is a replica that was moved to another broker.
 		return c.State != replica.Stray || c.Log.Partition.Renamed || c.Log.Partition.TopicCut || !noneLive && !setAside[c.Broker.ID]
 	})
 	for len(strays) > 0 {
 		id := strays[0].Broker.ID
-		onBroker := func(c *incident.Copy) bool { return c.Broker.ID == id }
-		if own := lists.Without(strays, func(c *incident.Copy) bool { return !onBroker(c) }); !slices.ContainsFunc(d.copies, onBroker) {
+		onBroker := func(c *model.Copy) bool { return c.Broker.ID == id }
+		if own := lists.Without(strays, func(c *model.Copy) bool { return !onBroker(c) }); !slices.ContainsFunc(d.copies, onBroker) {
 			d.copies = append(d.copies, reinstate.Best(own))
 		}
 		strays = slices.DeleteFunc(strays, onBroker)
@@ -158,12 +159,12 @@ func (b *planner) examine(p *incident.Partition, setAside map[int32]bool) *diskP
 func (b *planner) chooseLeaders(d *diskPartition) error {
 	best := reinstate.Best(d.copies)
 	d.best = reinstate.Equals(d.copies, best)
-	if r := &d.Ruling; r.Basis == incident.LeaderByFlag && r.LeaderCopy != nil {
-		best, d.best = r.LeaderCopy, []*incident.Copy{r.LeaderCopy}
+	if r := &d.Ruling; r.Basis == model.LeaderByFlag && r.LeaderCopy != nil {
+		best, d.best = r.LeaderCopy, []*model.Copy{r.LeaderCopy}
 	}
-	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.IntactBeforeEnd(b.Reader, c.Log) || b.lacksRange(d, c) })
+	d.best = slices.DeleteFunc(d.best, func(c *model.Copy) bool { return !reinstate.IntactBeforeEnd(b.Reader, c.Log) || b.lacksRange(d, c) })
 	// The plan that follows a rebuild repairs the end of a log, but an intact copy needs no repair.
-	if intact := lists.Without(d.best, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) }); len(intact) > 0 {
+	if intact := lists.Without(d.best, func(c *model.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) }); len(intact) > 0 {
 		d.best = intact
 	}
 	if len(d.best) == 0 {
@@ -186,7 +187,7 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 }
 
 // lacksRange reports whether a copy has a gap that another copy could fill. A leader never fetches those records.
-func (b *planner) lacksRange(d *diskPartition, c *incident.Copy) bool {
+func (b *planner) lacksRange(d *diskPartition, c *model.Copy) bool {
 	if c.State != replica.Live || d.Compacted() {
 		return false
 	}
@@ -195,7 +196,7 @@ func (b *planner) lacksRange(d *diskPartition, c *incident.Copy) bool {
 			continue
 		}
 		for _, other := range d.copies {
-			if other != c && b.Find(other.Log, a.From, (*replica.Block).Whole) != nil {
+			if other != c && b.Find(other.Log, a.From, (*block.Block).Whole) != nil {
 				return true
 			}
 		}

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/repair/assemble"
 )
 
 // examineTier notes whether a partition has records in remote storage, and what would keep Kafka from finding them.
 func (b *planner) examineTier(d *diskPartition) error {
-	d.remote = len(d.Remote.Held) > 0 || slices.ContainsFunc(d.copies, func(c *incident.Copy) bool {
+	d.remote = len(d.Remote.Held) > 0 || slices.ContainsFunc(d.copies, func(c *model.Copy) bool {
 		_, hasRemotePart := assemble.RemoteStart(d.Partition, c)
 		return hasRemotePart
 	})

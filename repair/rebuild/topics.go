@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
@@ -62,11 +62,11 @@ func (b *planner) chooseTopics(all []*diskTopic, remnants []remnant) (chosen, ot
 
 // example names the largest directory of a topic.
 func (t *diskTopic) example() string {
-	var all []*incident.Copy
+	var all []*model.Copy
 	for _, number := range lists.SortedKeys(t.partitions) {
 		all = append(all, t.partitions[number].copies...)
 	}
-	return lists.MaxBy(all, func(a *incident.Copy) int64 { return a.Log.Bytes }).Dir
+	return lists.MaxBy(all, func(a *model.Copy) int64 { return a.Log.Bytes }).Dir
 }
 
 // addTopic puts a topic into the new metadata.
@@ -133,10 +133,10 @@ func (b *planner) olderState(t *kraft.Topic, number int32) *kraft.Change {
 func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltPartition, found bool) {
 	var highest int32
 	if d != nil {
-		leader := slices.MinFunc(d.best, func(x, y *incident.Copy) int { return cmp.Compare(b.leads[x.Broker.ID], b.leads[y.Broker.ID]) })
+		leader := slices.MinFunc(d.best, func(x, y *model.Copy) int { return cmp.Compare(b.leads[x.Broker.ID], b.leads[y.Broker.ID]) })
 		p.Leader, highest = leader.Broker.ID, max(d.epoch, 0)
 		b.leads[p.Leader]++
-		for _, c := range slices.Concat([]*incident.Copy{leader}, d.copies) { // the first replica is the preferred leader
+		for _, c := range slices.Concat([]*model.Copy{leader}, d.copies) { // the first replica is the preferred leader
 			if !slices.Contains(p.Replicas, c.Broker.ID) {
 				p.Replicas, p.Directories = append(p.Replicas, c.Broker.ID), append(p.Directories, b.directoryIDs[c.Log.Partition.LogDir])
 			}

@@ -3,35 +3,36 @@ package reinstate
 import (
 	"iter"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Best returns the copy that followed the latest leader or, if other copies continue its log, the longest of those. So
 // no records are lost to a leader that was elected uncleanly and wrote nothing. copies must not be empty.
-func Best(copies []*incident.Copy) *incident.Copy {
-	best := incident.Fullest(copies)
+func Best(copies []*model.Copy) *model.Copy {
+	best := model.Fullest(copies)
 	for {
-		continuing := lists.Without(copies, func(c *incident.Copy) bool { return c.Log.LogEndOffset <= best.Log.LogEndOffset || !Covers(c, best) })
+		continuing := lists.Without(copies, func(c *model.Copy) bool { return c.Log.LogEndOffset <= best.Log.LogEndOffset || !Covers(c, best) })
 		if len(continuing) == 0 {
 			return best
 		}
-		best = incident.Fullest(continuing)
+		best = model.Fullest(continuing)
 	}
 }
 
 // Equals returns the copies that have the same history and log end as the argument one, including one itself.
-func Equals(copies []*incident.Copy, one *incident.Copy) []*incident.Copy {
-	return lists.Without(copies, func(c *incident.Copy) bool {
+func Equals(copies []*model.Copy, one *model.Copy) []*model.Copy {
+	return lists.Without(copies, func(c *model.Copy) bool {
 		return c != one && (c.Log.LogEndOffset != one.Log.LogEndOffset || !Covers(c, one) || !Covers(one, c))
 	})
 }
 
 // Covers reports whether a follower would truncate nothing under a leader.
-func Covers(leader, follower *incident.Copy) bool {
+func Covers(leader, follower *model.Copy) bool {
 	return keptEnd(leader.Log, follower.Log) >= follower.Log.LogEndOffset
 }
 
@@ -52,7 +53,7 @@ func keptEnd(leader, follower *replica.Log) int64 {
 }
 
 // Surpluses lists what each copy has beyond the chosen one.
-func Surpluses(r *logread.Reader, p *incident.Partition, chosen *incident.Copy, copies []*incident.Copy) (out []plan.Surplus) {
+func Surpluses(r *logread.Reader, p *model.Partition, chosen *model.Copy, copies []*model.Copy) (out []plan.Surplus) {
 	for _, c := range copies {
 		if c == chosen || Covers(chosen, c) {
 			continue
@@ -65,15 +66,15 @@ func Surpluses(r *logread.Reader, p *incident.Partition, chosen *incident.Copy, 
 }
 
 // Intact reports whether a log has no damage, apart from a partly written batch or zeros at its end.
-func Intact(r *logread.Reader, l *replica.Log) bool { return intactBefore(r, l, replica.Unreadable) }
+func Intact(r *logread.Reader, l *replica.Log) bool { return intactBefore(r, l, block.Unreadable) }
 
 // IntactBeforeEnd is like Intact, but also accepts last batches that fail their checksum. A power cut leaves such a
 // batch if only some of its pages reach the disk.
 func IntactBeforeEnd(r *logread.Reader, l *replica.Log) bool {
-	return intactBefore(r, l, replica.Unreadable|replica.BadCRC)
+	return intactBefore(r, l, block.Unreadable|block.BadCRC)
 }
 
-func intactBefore(r *logread.Reader, l *replica.Log, atEnd replica.Flaw) bool {
+func intactBefore(r *logread.Reader, l *replica.Log, atEnd block.Flaw) bool {
 	if hasBadSectors(l) { // bad sectors read as zeros, which may look like a torn end
 		return false
 	}
@@ -92,7 +93,7 @@ func intactBefore(r *logread.Reader, l *replica.Log, atEnd replica.Flaw) bool {
 
 // outline yields the blocks of a log. It yields summary blocks for ranges that a quick read skipped or that a bundle
 // only summarizes.
-func outline(r *logread.Reader, l *replica.Log) iter.Seq[replica.Block] {
+func outline(r *logread.Reader, l *replica.Log) iter.Seq[block.Block] {
 	if l.FromBundle() {
 		return logread.Each(r, l.Outline(0, endless))
 	}

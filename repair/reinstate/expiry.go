@@ -4,19 +4,21 @@ import (
 	"time"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/stored"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Compacted reports whether a copy belongs to a compacted topic. A directory that was set aside has lost its line in
 // cleaner-offset-checkpoint, so missing offsets have to serve as evidence.
-func Compacted(p *incident.Partition, c *incident.Copy) bool {
-	missing := func(a replica.Anomaly) bool { return a.Kind == replica.Gap || a.Kind == replica.SegmentGap }
+func Compacted(p *model.Partition, c *model.Copy) bool {
+	missing := func(a anomaly.Anomaly) bool { return a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap }
 	l := c.Log
 	beginsLate := len(l.Lineage) > 0 && l.Lineage[0].From > l.Segments[0].BaseOffset
 	return p.Compacted() || l.Sparse || c.State != replica.Live && (beginsLate || l.Anomalies.Any(missing))
@@ -27,7 +29,7 @@ const horizon = 24 * time.Hour
 
 // AddExpiry adds to total what retention will delete from a copy within a day, and returns the sum. total may be nil,
 // and stays nil if nothing is deleted.
-func AddExpiry(r *logread.Reader, total *plan.Expiry, c *incident.Copy, config clusterstate.TopicConfig, now time.Time) *plan.Expiry {
+func AddExpiry(r *logread.Reader, total *plan.Expiry, c *model.Copy, config clusterstate.TopicConfig, now time.Time) *plan.Expiry {
 	settings := config.LogSettings(false)
 	if !settings.Delete || settings.Uploads() || c.Log.Bytes == 0 {
 		return total
@@ -50,8 +52,8 @@ func AddExpiry(r *logread.Reader, total *plan.Expiry, c *incident.Copy, config c
 }
 
 // AddRemoteExpiry is AddExpiry for the remote segments of a copy's partition, which must be in ascending order.
-func AddRemoteExpiry(total *plan.Expiry, segments []incident.RemoteSegment, c *incident.Copy, config clusterstate.TopicConfig, now time.Time) *plan.Expiry {
-	segments = lists.Filter(segments, func(s incident.RemoteSegment) bool { return s.Held() })
+func AddRemoteExpiry(total *plan.Expiry, segments []topics.RemoteSegment, c *model.Copy, config clusterstate.TopicConfig, now time.Time) *plan.Expiry {
+	segments = lists.Filter(segments, func(s topics.RemoteSegment) bool { return s.Held() })
 	var size, uploaded int64
 	for _, s := range segments {
 		size += int64(s.SizeBytes)

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -26,7 +27,7 @@ type Options struct {
 	// Earlier respectively.
 	Typed, EarlierTyped func(shown string) string
 	// Seen, unless nil, is called for each partition of the inputs once it is read.
-	Seen func(p *incident.Partition)
+	Seen func(p *model.Partition)
 	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash, Progress func(bytes int64)
 }
@@ -36,8 +37,8 @@ type Refused = assemble.Refused
 
 // Cluster returns the only cluster that has partitions among the inputs. The inputs must be the entire log directories
 // of its nodes, each given once, or they are refused. earlier may be nil.
-func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
-	clusters := lists.Without(inc.Clusters, func(cl *incident.Cluster) bool {
+func Cluster(inc, earlier *incident.Incident) (*model.Cluster, error) {
+	clusters := lists.Without(inc.Clusters, func(cl *model.Cluster) bool {
 		return !slices.ContainsFunc(cl.Brokers, (*logdir.Broker).HasPartitions)
 	})
 	switch err := cmp.Or(failedRead(inc), failedRead(earlier)); {
@@ -68,6 +69,6 @@ func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
 	return clusters[0], nil
 }
 
-func describe(cl *incident.Cluster) string {
+func describe(cl *model.Cluster) string {
 	return words.If(cl.ID == "", "one without a cluster id", cl.ID)
 }

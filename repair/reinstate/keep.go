@@ -8,6 +8,7 @@ import (
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // KeepClosedSegments keeps the indexes and producer snapshots of the closed segments, so that the repair only moves
@@ -50,7 +51,7 @@ func intactFilesEnd(l *replica.Log) int64 {
 	end := l.LogEndOffset
 	for _, a := range l.Anomalies.Kept {
 		switch {
-		case a.Kind == replica.Gap || a.Kind == replica.SegmentGap || a.Kind == replica.FutureTimestamp:
+		case a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap || a.Kind == anomaly.FutureTimestamp:
 		case a.File != nil && a.File.Kind == logdir.KindProducerSnapshot:
 			end = min(end, a.File.BaseOffset-1)
 		case a.Segment >= 0 && a.Segment < len(l.Segments):

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logread"
@@ -37,7 +38,7 @@ type Log struct {
 
 // Read lays out the log of a copy as a new log. The copy's files are in the root source, and the new log is for the
 // root target.
-func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
+func Read(r *assemble.Planner, source, target *assemble.Target, p *model.Partition, c *model.Copy) *Log {
 	from := c.Log
 	l := &Log{Exact: !from.HasLegacy, lineage: from.Lineage,
 		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: from.LogStartOffset, End: from.LogEndOffset, Epochs: epochsToWrite(from), Snapshots: true}}
@@ -79,7 +80,7 @@ func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Part
 
 // KeepRemotePart gives a log that keeps its topic id the start, the epochs and the producers of its remote part, if it has
 // one. Kafka deletes the remote segments below the log start. Call it after KeepClosedSegments.
-func (l *Log) KeepRemotePart(r *assemble.Planner, root *assemble.Target, p *incident.Partition, c *incident.Copy) error {
+func (l *Log) KeepRemotePart(r *assemble.Planner, root *assemble.Target, p *model.Partition, c *model.Copy) error {
 	start, hasRemotePart := assemble.RemoteStart(p, c)
 	if !hasRemotePart {
 		return nil
@@ -155,7 +156,7 @@ func Remove(dir *logdir.Partition) []plan.Edit {
 }
 
 // Records counts the data records of a copy from an offset on. A failed read is recorded in r.
-func Records(r *logread.Reader, c *incident.Copy, from int64) int64 {
+func Records(r *logread.Reader, c *model.Copy, from int64) int64 {
 	defer c.Log.Release()
 	n, _, err := incident.EstimateRecords(c, from, c.Log.LogEndOffset)
 	r.Check(err)

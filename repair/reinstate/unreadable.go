@@ -6,12 +6,14 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/metalog"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // unreadable wraps a failed read. No plan is made without that input, because it may be the best copy.
@@ -42,7 +44,7 @@ func failedRead(inc *incident.Incident) error {
 
 // Readable returns an error if a read of a partition has failed, except for bad sectors that cannot hide the newest
 // records. The function Intact prevents a copy with bad sectors from being chosen.
-func Readable(r *logread.Reader, p *incident.Partition) error {
+func Readable(r *logread.Reader, p *model.Partition) error {
 	for _, e := range p.Errors {
 		if !rofs.IsBadSectors(e) {
 			return unreadable(e)
@@ -55,7 +57,7 @@ func Readable(r *logread.Reader, p *incident.Partition) error {
 		if f := c.Log.Partition.EpochsFile; f.Unreadable() != nil { // the epochs decide which copy is the newest
 			return badSectorsOf(f)
 		}
-		if f := unreadableEnd(r, c.Log); f != nil && !slices.ContainsFunc(p.Copies, func(o *incident.Copy) bool { return reachesEndOf(o, c) }) {
+		if f := unreadableEnd(r, c.Log); f != nil && !slices.ContainsFunc(p.Copies, func(o *model.Copy) bool { return reachesEndOf(o, c) }) {
 			return badSectorsOf(f)
 		}
 	}
@@ -76,7 +78,7 @@ func unreadableEnd(r *logread.Reader, l *replica.Log) *logdir.File {
 	if !hasBadSectors(l) {
 		return nil
 	}
-	var last replica.Block
+	var last block.Block
 	for b := range outline(r, l) {
 		if b.Flaws == 0 {
 			last = b
@@ -92,7 +94,7 @@ func unreadableEnd(r *logread.Reader, l *replica.Log) *logdir.File {
 
 // reachesEndOf reports whether the copy o has the same history as c, and a readable last segment that is at least as
 // long. Replicas store the same bytes, so o then has whatever is unreadable at the end of c.
-func reachesEndOf(o, c *incident.Copy) bool {
+func reachesEndOf(o, c *model.Copy) bool {
 	if !o.Readable() || len(o.Log.Segments) == 0 || hasBadSectors(o.Log) {
 		return false
 	}

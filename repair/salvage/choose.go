@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/logs/placement"
 	"kafsck/repair/epochfile"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // chooseReference picks the copy whose history the result follows.
@@ -98,7 +99,7 @@ func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 		if said := epochs.EpochFor(r.From); said < 0 || said != epochs.EpochFor(r.To-1) {
 			return e
 		}
-		if w.Find(x.Copy.Log, r.From, func(b *replica.Block) bool { return placement.Flawless(b) && b.Next() != r.To }) != nil {
+		if w.Find(x.Copy.Log, r.From, func(b *block.Block) bool { return placement.Flawless(b) && b.Next() != r.To }) != nil {
 			return e
 		}
 		rest = max(rest, epochs.EpochFor(r.From))

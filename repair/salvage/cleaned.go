@@ -10,11 +10,12 @@ import (
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // trackTxn tracks the open transactions of a compacted line. The cleaner keeps a marker as long as its transaction's
 // records exist, so the marker of an open transaction is accepted from any copy.
-func (c *comparison) trackTxn(b *replica.Block) {
+func (c *comparison) trackTxn(b *block.Block) {
 	switch {
 	case !c.w.compacted || b.Legacy || !b.Attributes.Transactional():
 	case b.Control():
@@ -53,7 +54,7 @@ func (w *partitionBuilder) noteRevivedKeys() {
 }
 
 // bytesBetween returns the size of the log between two blocks. If a is nil, it counts from the beginning of the log.
-func (x *source) bytesBetween(a, b *replica.Block) int64 {
+func (x *source) bytesBetween(a, b *block.Block) int64 {
 	n, seg := b.Position, 0
 	if a != nil {
 		n, seg = n-a.Position-a.Length, a.Segment

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/logs/splice"
 	"kafsck/repair/epochfile"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // lineCursor steps through the batches of the line, reading each copy once.
@@ -19,7 +20,7 @@ type lineCursor struct {
 	w     *partitionBuilder
 	at    int // index of the current run
 	in    int64
-	block replica.Block
+	block block.Block
 	ok    bool
 	open  map[*source]*replica.Cursor
 }
@@ -73,10 +74,10 @@ func (c *lineCursor) advance() {
 		next = c.block.Next()
 	}
 	c.block, c.ok = x.Block, true
-	if c.block.Legacy && c.block.Codec != 0 && c.block.Flaws&replica.Misplaced != 0 && next <= c.block.Last {
+	if c.block.Legacy && c.block.Codec != 0 && c.block.Flaws&block.Misplaced != 0 && next <= c.block.Last {
 		c.block.Base = next // such a message states only its last offset
 	}
-	c.block.Flaws &^= replica.Misplaced
+	c.block.Flaws &^= block.Misplaced
 	c.in++
 	x.Advance()
 }
@@ -107,7 +108,7 @@ type comparison struct {
 	commonEnd int64          // the offset after that shared batch
 	diverged  bool           // they have differed since the last shared batch
 	open      map[int64]bool // see trackTxn
-	before    replica.Block  // the line's previous batch
+	before    block.Block    // the line's previous batch
 	beforeOf  *source        // its source, or nil
 }
 
@@ -121,19 +122,19 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 	defer l.stop()
 	for at := range x.Confirmed() {
 		b := &at.Block
-		block := &l.block
-		for l.ok && (at.Class == placement.Usable || at.InOrder) && block.Next() <= b.Base {
+		blk := &l.block
+		for l.ok && (at.Class == placement.Usable || at.InOrder) && blk.Next() <= b.Base {
 			c.before, c.beforeOf = l.block, w.line[l.at].src
 			c.trackTxn(&l.block)
 			l.advance()
 		}
-		meets := l.ok && block.Base < b.Next()
+		meets := l.ok && blk.Base < b.Next()
 		switch {
 		case at.Class != placement.Usable:
 			if at.Relocated {
-				b.Flaws &^= replica.SuspectBase // the offsets are known
+				b.Flaws &^= block.SuspectBase // the offsets are known
 			}
-			if x.exclude(b, zoneOf[at.Class]); meets && b.Flaws == replica.BadCRC && splice.Twins(&l.block, b) {
+			if x.exclude(b, zoneOf[at.Class]); meets && b.Flaws == block.BadCRC && splice.Twins(&l.block, b) {
 				c.markShared(&l.block)
 			}
 		case !meets && w.hasDamagedTwin(b) && b.Next() > w.logStart:
@@ -148,16 +149,16 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 		case identical(&l.block, b):
 			x.keepSame(b)
 			c.markShared(&l.block)
-		case !w.final && hasSuspectEpoch(&l.block) && b.Flaws == 0 && block.SameRecords(b) && block.Epoch == b.Epoch:
+		case !w.final && hasSuspectEpoch(&l.block) && b.Flaws == 0 && blk.SameRecords(b) && blk.Epoch == b.Epoch:
 			c.take(b, false) // b has the same records with the right epoch
 			c.markShared(&l.block)
-		case block.SameRecords(b) && (block.Epoch == b.Epoch || x.EpochMatches(&l.block) && !x.EpochMatches(b)):
+		case blk.SameRecords(b) && (blk.Epoch == b.Epoch || x.EpochMatches(&l.block) && !x.EpochMatches(b)):
 			x.exclude(b, zoneEpoch)
 			c.markShared(&l.block)
-		case !w.final && b.Flaws == 0 && block.SameRecords(b) && w.line[l.at].src.EpochMatches(b) && !w.line[l.at].src.EpochMatches(&l.block):
+		case !w.final && b.Flaws == 0 && blk.SameRecords(b) && w.line[l.at].src.EpochMatches(b) && !w.line[l.at].src.EpochMatches(&l.block):
 			c.take(b, true) // the line's batch contradicts the epoch checkpoint of its own copy, and b agrees with that checkpoint
 			c.markShared(b)
-		case w.compacted && (block.Base == b.Base && block.Last == b.Last && block.Epoch == b.Epoch || b.Legacy && block.Legacy):
+		case w.compacted && (blk.Base == b.Base && blk.Last == b.Last && blk.Epoch == b.Epoch || b.Legacy && blk.Legacy):
 			x.exclude(b, zoneCleaned)
 			c.markShared(&l.block)
 		default:
@@ -173,7 +174,7 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 }
 
 // take puts a batch of the copy into the line. If it replaces a batch, it forms a run of its own.
-func (c *comparison) take(b *replica.Block, replaces bool) {
+func (c *comparison) take(b *block.Block, replaces bool) {
 	if replaces {
 		c.taken = append(c.taken, appendRun(nil, c.x, b, false)...)
 		lists.LastOrNil(c.taken).replaces = true
@@ -184,12 +185,12 @@ func (c *comparison) take(b *replica.Block, replaces bool) {
 }
 
 // identical reports whether two batches are the same bytes at the same offsets.
-func identical(a, b *replica.Block) bool {
+func identical(a, b *block.Block) bool {
 	return a.SameRecords(b) && a.WrittenBase == b.WrittenBase && a.WrittenEpoch == b.WrittenEpoch && a.Epoch == b.Epoch
 }
 
 // keepSame records that the result has the same bytes as the batch b.
-func (x *source) keepSame(b *replica.Block) {
+func (x *source) keepSame(b *block.Block) {
 	if last := lists.LastOrNil(x.same); last != nil && last.End() == placement.PlaceOf(b) {
 		last.Length += b.Length
 		return
@@ -198,7 +199,7 @@ func (x *source) keepSame(b *replica.Block) {
 }
 
 // addOffer handles a batch that lies in a hole of the line.
-func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
+func (c *comparison) addOffer(l *lineCursor, b *block.Block) {
 	w := c.w
 	x := c.x
 	switch {
@@ -266,8 +267,8 @@ func (c *comparison) wrongSize(of []offer) bool {
 }
 
 // hasDamagedTwin reports whether a damaged header of the reference describes b.
-func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
-	i, found := slices.BinarySearchFunc(w.damagedHeaders, b.Base, func(a replica.Block, at int64) int { return cmp.Compare(a.WrittenBase, at) })
+func (w *partitionBuilder) hasDamagedTwin(b *block.Block) bool {
+	i, found := slices.BinarySearchFunc(w.damagedHeaders, b.Base, func(a block.Block, at int64) int { return cmp.Compare(a.WrittenBase, at) })
 	for ; found && i < len(w.damagedHeaders) && w.damagedHeaders[i].WrittenBase == b.Base; i++ {
 		if splice.Twins(b, &w.damagedHeaders[i]) {
 			return true
@@ -278,7 +279,7 @@ func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
 
 // isMissing reports whether the compacted reference lacks b's offsets for a reason other than compaction: the reference
 // is damaged there, does not reach those offsets, or has lost data.
-func (w *partitionBuilder) isMissing(b *replica.Block) bool {
+func (w *partitionBuilder) isMissing(b *block.Block) bool {
 	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.Usable.To) || b.Next() <= w.ref.Segments[0].BaseOffset {
 		return true
 	}
@@ -286,7 +287,7 @@ func (w *partitionBuilder) isMissing(b *replica.Block) bool {
 }
 
 // markShared records that the copy has this batch of the line too.
-func (c *comparison) markShared(b *replica.Block) {
+func (c *comparison) markShared(b *block.Block) {
 	c.decideOffers(true)
 	c.common, c.commonEnd, c.x.sharesBatch, c.diverged = true, b.Next(), true, false
 }

@@ -13,6 +13,7 @@ import (
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // maxConflicts limits how many batches are compared with the line at a time, and how many are remembered to avoid
@@ -21,7 +22,7 @@ const maxConflicts = 1 << 18
 
 // conflict is an intact batch that others contradict.
 type conflict struct {
-	replica.Block
+	block.Block
 	zone  int // index of its zone in the copy
 	why   *zoneKind
 	known bool // the offsets in its header are right
@@ -128,7 +129,7 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	})
 	ahead := slices.Clone(list)
 	lists.SortStableBy(ahead, func(a *conflict) int64 { return a.Base })
-	cleaned := func(c *conflict, l *replica.Block) {
+	cleaned := func(c *conflict, l *block.Block) {
 		b := &c.Block
 		if !w.compacted || c.why != zoneDuplicate && c.why != zoneShadow {
 			return
@@ -146,7 +147,7 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	defer line.stop()
 	for ; line.ok; line.advance() {
 		l := &line.block
-		i, _ := slices.BinarySearchFunc(byContent, l, func(c *conflict, l *replica.Block) int {
+		i, _ := slices.BinarySearchFunc(byContent, l, func(c *conflict, l *block.Block) int {
 			return cmp.Or(cmp.Compare(c.CRC, l.CRC), cmp.Compare(c.Length, l.Length))
 		})
 		for ; i < len(byContent) && byContent[i].CRC == l.CRC && byContent[i].Length == l.Length; i++ {
@@ -170,7 +171,7 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 // matchContent handles a batch of the line with the same CRC and length as the conflicting one. At another offset it
 // may be a second batch that a producer sent with the same records. It counts as the same batch only if it has a
 // producer id, if the offset of c is known to be wrong, or if the two offsets differ in one bit.
-func (c *conflict) matchContent(l *replica.Block) {
+func (c *conflict) matchContent(l *block.Block) {
 	b := &c.Block
 	switch {
 	case b.Magic != l.Magic || !b.Legacy && l.Last-l.Base+1 != b.WrittenSpan():
@@ -219,13 +220,13 @@ func (w *partitionBuilder) countDistinct(counts tally) (sum *plan.Apart) {
 }
 
 // compareBatches orders batches by offset, then by content.
-func compareBatches(a, b *replica.Block) int {
+func compareBatches(a, b *block.Block) int {
 	return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(a.Last, b.Last), cmp.Compare(a.WrittenEpoch, b.WrittenEpoch), cmp.Compare(a.CRC, b.CRC), cmp.Compare(a.Length, b.Length))
 }
 
 // batchesIn yields the batches in some of a copy's zones, which must be sorted.
-func (x *source) batchesIn(zones []zone) iter.Seq[replica.Block] {
-	return func(yield func(replica.Block) bool) {
+func (x *source) batchesIn(zones []zone) iter.Seq[block.Block] {
+	return func(yield func(block.Block) bool) {
 		for b := range x.Claimed(math.MinInt64) {
 			if _, inside := placement.Search(zones, placement.PlaceOf(&b)); inside && !yield(b) {
 				return

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/placement"
@@ -16,6 +16,7 @@ import (
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // partitionBuilder holds the state of salvaging one partition.
@@ -28,22 +29,22 @@ import (
 //	                                    on both sides of the hole        3's epoch 1: lost+found
 type partitionBuilder struct {
 	*builder
-	p *incident.Partition
+	p *model.Partition
 	plan.SalvagedPartition
 	sources         []*source
 	line            []lineRun // the result, ascending
 	ref             *source
 	compacted       bool
-	lastWide        bool            // the only sign of compaction is a last batch with fewer records than offsets
-	logStart        int64           // batches below it are left out, because their records were deleted on purpose
-	holes           []replica.Span  // where the reference is damaged
-	damagedHeaders  []replica.Block // the reference's damaged batches with readable headers, ordered by the offset in the header
-	losses          []replica.Span  // where a compacted reference has lost batches or a key's latest value
-	target          splice.Target   // the epochs of the reference
-	torn            bool            // the reference ends in bytes that do not form a batch
-	final           bool            // the line is finished
-	twinsOnly       bool            // accept only batches that a damaged header describes
-	formerEnd       int64           // the highest offset that the log is known to have reached
+	lastWide        bool           // the only sign of compaction is a last batch with fewer records than offsets
+	logStart        int64          // batches below it are left out, because their records were deleted on purpose
+	holes           []replica.Span // where the reference is damaged
+	damagedHeaders  []block.Block  // the reference's damaged batches with readable headers, ordered by the offset in the header
+	losses          []replica.Span // where a compacted reference has lost batches or a key's latest value
+	target          splice.Target  // the epochs of the reference
+	torn            bool           // the reference ends in bytes that do not form a batch
+	final           bool           // the line is finished
+	twinsOnly       bool           // accept only batches that a damaged header describes
+	formerEnd       int64          // the highest offset that the log is known to have reached
 	formerEndSource string
 	result          output
 	edits           []plan.Edit
@@ -52,7 +53,7 @@ type partitionBuilder struct {
 
 // source is one copy of the partition.
 type source struct {
-	*incident.Copy
+	*model.Copy
 	*placement.Log
 	t     *assemble.Target
 	index int // index in SalvagedPartition.Copies
@@ -85,7 +86,7 @@ const maxDamagedHeaders = 200_000
 // collectSources finds the copies that could be read, and reports whether there is one.
 func (w *partitionBuilder) collectSources() bool {
 	for _, c := range w.p.Copies {
-		if c.State == incident.RemoteState || c.Log == nil && c.Err == nil {
+		if c.State == model.RemoteState || c.Log == nil && c.Err == nil {
 			continue
 		}
 		entry := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
@@ -191,16 +192,16 @@ func (w *partitionBuilder) startFromReference() {
 	}
 	at, damaged := x.Segments[0].BaseOffset, false
 	ends := make([]int64, len(x.Segments)) // how far each segment is covered
-	var prev *replica.Block
+	var prev *block.Block
 	var named []replica.Span // damaged batches since prev with readable offsets
 	var namedBytes int64
 	for b := range x.Confirmed() {
 		if b.Class != placement.Usable {
 			damaged = damaged || b.Class != placement.Duplicate || b.Next() > at
-			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxDamagedHeaders {
+			if b.Flaws == block.BadCRC && !b.Legacy && len(named) < maxDamagedHeaders {
 				named, namedBytes = append(named, replica.Span{From: b.Base, To: b.Next()}), namedBytes+b.Length
 			}
-			if len(w.damagedHeaders) < maxDamagedHeaders && (b.Flaws == replica.BadCRC || b.Relocated) {
+			if len(w.damagedHeaders) < maxDamagedHeaders && (b.Flaws == block.BadCRC || b.Relocated) {
 				header := b.Block
 				if b.Relocated {
 					header.WrittenBase = b.Base
@@ -227,7 +228,7 @@ func (w *partitionBuilder) startFromReference() {
 		w.line = appendRun(w.line, x, &b.Block, w.compacted && (len(w.sources) == 1 || len(w.line) >= maxLineRuns))
 		prev = &b.Block
 	}
-	lists.SortBy(w.damagedHeaders, func(a replica.Block) int64 { return a.WrittenBase })
+	lists.SortBy(w.damagedHeaders, func(a block.Block) int64 { return a.WrittenBase })
 	for i, seg := range x.Segments {
 		w.torn = w.torn || (prev == nil || i >= prev.Segment) && seg.Log.Size > ends[i]
 	}
@@ -297,8 +298,8 @@ const maxLineRuns = 300_000
 
 // appendRun extends the last run with an adjacent batch, or starts a new run. If sparse is true, a run may skip
 // offsets.
-func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineRun {
-	soft := b.Flaws&replica.SuspectEpoch != 0
+func appendRun(line []lineRun, x *source, b *block.Block, sparse bool) []lineRun {
+	soft := b.Flaws&block.SuspectEpoch != 0
 	if k := len(line) - 1; k >= 0 && !soft {
 		if r := &line[k]; r.src == x && r.End() == placement.PlaceOf(b) && r.epoch == b.Epoch && !r.suspectEpoch && (sparse || r.to == b.Base) && r.legacy == b.Legacy {
 			r.Length += b.Length

@@ -10,6 +10,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lazy"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
@@ -28,7 +29,7 @@ type SalvageOptions struct {
 	// Typed converts a displayed path to the form that the user would type. If it is nil, the absolute path is used.
 	Typed func(shown string) string
 	// Seen, unless nil, is called for each partition before it is salvaged.
-	Seen func(p *incident.Partition)
+	Seen func(p *model.Partition)
 	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash     func(total int64)
 	Progress func(bytes int64)
@@ -100,7 +101,7 @@ type builder struct {
 // newRoot is a log directory of the result.
 type newRoot struct {
 	*assemble.Target
-	cluster *incident.Cluster
+	cluster *model.Cluster
 	meta    *logdir.LogDir // the source of its meta.properties, or nil
 	dirs    map[string]bool
 	unclean bool // it must not get a clean shutdown marker
@@ -108,13 +109,13 @@ type newRoot struct {
 
 // isReplica reports whether the metadata assign p to the broker of d. Any other broker would rename the directory to
 // -stray.
-func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
+func isReplica(p *model.Partition, d *logdir.LogDir) bool {
 	return d == nil || len(p.Changes) == 0 || slices.Contains(lists.Last(p.Changes).Replicas, d.Meta.NodeID)
 }
 
 // rootFor returns the output directory for a partition. A new directory is needed if the cluster differs, if the
 // partition's name is already in use, or if the directory's broker is not a replica.
-func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
+func (s *builder) rootFor(p *model.Partition, line *source) *newRoot {
 	d := line.Partition.LogDir
 	meta := s.metaOf(p, line)
 	bare := meta == nil
@@ -137,7 +138,7 @@ func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
 }
 
 // metaOf returns the log directory whose identity the result gets: the reference's, else another copy's.
-func (s *builder) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
+func (s *builder) metaOf(p *model.Partition, line *source) *logdir.LogDir {
 	if d := line.Partition.LogDir; assemble.HasIdentity(d) {
 		return d
 	}
@@ -186,7 +187,7 @@ func (s *builder) addInput(p *logdir.Partition, f *logdir.File) {
 	}
 }
 
-func (s *builder) salvagePartition(p *incident.Partition) {
+func (s *builder) salvagePartition(p *model.Partition) {
 	w := &partitionBuilder{builder: s, p: p, SalvagedPartition: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
 		Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Open: []plan.OpenTxn{}, Transactions: []plan.PlanTxn{}, Notes: []string{}}}
 

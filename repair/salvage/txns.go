@@ -9,7 +9,8 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
-	"kafsck/replica"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // txnKey identifies a transaction across copies.
@@ -79,20 +80,20 @@ func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(
 	for _, s := range w.sources {
 		markers := assemble.DamagedMarkers(w.Reader, s.Copy.Log)
 		for t := range logread.Each(w.Reader, s.Transactions(w.Ctx)) {
-			if t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}) {
+			if t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&block.Block{Segment: t.Segment, Position: t.Position}) {
 				continue
 			}
 			x := assemble.ChangedTxn(&t, after, markers)
 			switch {
 			case w.compacted || t.GapTo <= t.First || x != nil:
-			case t.State == replica.TransactionOpen:
+			case t.State == transactions.Open:
 				continue
 			default: // the marker may belong to a later transaction
 				x = &plan.PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: min(t.Last+1, t.GapTo), Was: plan.TxnUnknown,
 					Proof: "its marker may have been at the missing offsets"}
 				x.Now = after.Outcome(x.ProducerID, x.From, x.To)
 			}
-			if x == nil && t.State == replica.TransactionOpen {
+			if x == nil && t.State == transactions.Open {
 				continue
 			}
 			each(txnKey{t.ProducerID, t.First}, x)

@@ -12,7 +12,7 @@ import (
 	"kafsck/repair/assemble"
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // output is the log of the result.
@@ -27,9 +27,9 @@ type output struct {
 	records       int64
 	bytes         int64
 	legacy        bool
-	lastBlock     *replica.Block // nil if it is empty
-	lastSource    *source        // the copy that lastBlock comes from
-	suspectEpochs int64          // batches with a suspect epoch
+	lastBlock     *block.Block // nil if it is empty
+	lastSource    *source      // the copy that lastBlock comes from
+	suspectEpochs int64        // batches with a suspect epoch
 
 	hasMarker map[int64]bool // has an entry for each producer id
 	txns      bool           // some batch is transactional
@@ -62,7 +62,7 @@ func (w *partitionBuilder) layOut() {
 		b, x := l.block, w.line[l.at].src
 		if prev := o.lastBlock; prev != nil && b.Base > prev.Next() {
 			o.holes = append(o.holes, outHole{prev.Next(), b.Base, prev.Epoch, b.Epoch})
-			if !w.compacted || w.isMissing(&replica.Block{Base: prev.Next(), Last: b.Base - 1}) {
+			if !w.compacted || w.isMissing(&block.Block{Base: prev.Next(), Last: b.Base - 1}) {
 				lastGap = b.Base
 			}
 		}
@@ -82,7 +82,7 @@ func (w *partitionBuilder) layOut() {
 // segmentFor returns the base offset of the segment for the next batch of the line, which comes from x. The result uses
 // the segment boundaries of the reference, and those of the other copies outside the reference's range. limit is the
 // maximum file size.
-func (w *partitionBuilder) segmentFor(x *source, b *replica.Block, limit int64) int64 {
+func (w *partitionBuilder) segmentFor(x *source, b *block.Block, limit int64) int64 {
 	o, ref := &w.result, w.ref.Segments
 	prev, own := o.lastBlock, x.Segments[b.Segment].BaseOffset
 	if prev == nil { // the log start stays where it was, even if the first batches are lost
@@ -108,7 +108,7 @@ func (w *partitionBuilder) segmentFor(x *source, b *replica.Block, limit int64) 
 
 // hasSuspectEpoch reports whether the header of a batch probably has a wrong leader epoch. Such a batch ends its
 // segment, because a recovery reads the last segment and would adopt that epoch.
-func hasSuspectEpoch(b *replica.Block) bool { return b.Flaws&replica.SuspectEpoch != 0 }
+func hasSuspectEpoch(b *block.Block) bool { return b.Flaws&block.SuspectEpoch != 0 }
 
 func epochOrNil(e int32) *int32 {
 	if e < 0 {
@@ -118,7 +118,7 @@ func epochOrNil(e int32) *int32 {
 }
 
 // count adds a batch to the result's epochs, record count and transactions.
-func (o *output) count(b *replica.Block, lastGap int64) {
+func (o *output) count(b *block.Block, lastGap int64) {
 	o.batches, o.bytes = o.batches+1, o.bytes+b.Length
 	if hasSuspectEpoch(b) {
 		o.suspectEpochs++
@@ -272,7 +272,7 @@ func (w *partitionBuilder) chooseHighWatermark() {
 }
 
 // holds reports whether the result has a batch of this copy as well.
-func (x *source) holds(b *replica.Block) bool {
+func (x *source) holds(b *block.Block) bool {
 	_, inside := placement.Search(x.same, placement.PlaceOf(b))
 	return inside
 }

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/internal/logs/placement"
 	"kafsck/repair/plan"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // zone is a run of a copy's bytes that the result lacks.
@@ -63,9 +63,9 @@ var zoneOf = map[placement.Class]*zoneKind{
 }
 
 // exclude records that the result lacks a batch of this copy.
-func (x *source) exclude(b *replica.Block, why *zoneKind) {
+func (x *source) exclude(b *block.Block, why *zoneKind) {
 	z := zone{Extent: placement.ExtentOf(b), from: b.Base, to: b.Next(), epoch: b.WrittenEpoch, why: why, blocks: 1, records: placement.Records(b)}
-	if b.Flaws&replica.SuspectBase != 0 {
+	if b.Flaws&block.SuspectBase != 0 {
 		z.from, z.to, z.epoch = 0, -1, -1
 	}
 	if why == zoneImpossible && b.Base >= 0 && b.Base < math.MaxInt64-math.MaxInt32 {

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -21,14 +22,14 @@ type Groups struct {
 	Notes  []logdir.Note
 	Paths  *page.Paths
 	Scope  *page.Scope
-	Groups *incident.Groups
-	Views  incident.GroupViews
+	Groups *topics.Groups
+	Views  topics.GroupViews
 	// Clusters counts the clusters among the inputs. If there are several, each group is shown with its cluster.
 	Clusters int
 	// Homeless has a sentence for each requested group whose commits are not among the inputs.
 	Homeless []string
 	// Gaps lists the partitions that may have lost commits of these groups.
-	Gaps []incident.CommitGap
+	Gaps []topics.CommitGap
 	// Out is the directory to which Files were written, or "" if there is none.
 	Out     string
 	AsOf    string // as the user typed it; "" means the end
@@ -61,17 +62,17 @@ func (t *Groups) Print(w io.Writer) error {
 	}
 	say(t.busiest()...)
 	headlines := len(out)
-	order := slices.SortedStableFunc(slices.Values(t.Views), func(a, b *incident.GroupView) int { return rank(a) - rank(b) })
+	order := slices.SortedStableFunc(slices.Values(t.Views), func(a, b *topics.GroupView) int { return rank(a) - rank(b) })
 	if !t.All && !t.Chosen {
 		// Groups without a position have nothing that could go wrong.
-		order = slices.DeleteFunc(order, func(v *incident.GroupView) bool {
+		order = slices.DeleteFunc(order, func(v *topics.GroupView) bool {
 			_, pending := v.Len()
 			return v.Live()+pending == 0 && dead(v)
 		})
 	}
 	shown := order
 	if !t.All && len(shown) > shownGroups {
-		groups, _ := t.result().Where((*incident.Meeting).Affected)
+		groups, _ := t.result().Where((*topics.Meeting).Affected)
 		shown = shown[:max(shownGroups, min(len(groups), 2*shownGroups))]
 	}
 	allAbsent := t.result().AllAbsent()
@@ -111,9 +112,9 @@ func (t *Groups) busiest() []string {
 }
 
 // groupSummary returns a row for each group, with the topics in which it is affected.
-func groupSummary(order []*incident.GroupView) []string {
+func groupSummary(order []*topics.GroupView) []string {
 	tab := page.Table{Header: []string{"GROUP", ">PARTITIONS", ">AFFECTED", "AFFECTED IN"}, Wrap: true}
-	for _, v := range slices.SortedStableFunc(slices.Values(order), func(a, b *incident.GroupView) int { return cmp.Compare(affected(b), affected(a)) }) {
+	for _, v := range slices.SortedStableFunc(slices.Values(order), func(a, b *topics.GroupView) int { return cmp.Compare(affected(b), affected(a)) }) {
 		var topics page.Tallies
 		for p := range v.Positions() {
 			if !p.Deleted && p.Meeting.Affected() {
@@ -125,10 +126,10 @@ func groupSummary(order []*incident.GroupView) []string {
 	return append([]string{""}, tab.Top("  ", "group", "groups")...)
 }
 
-func dead(v *incident.GroupView) bool { return v.State == nil || v.State.State == "Dead" }
+func dead(v *topics.GroupView) bool { return v.State == nil || v.State.State == "Dead" }
 
 // rank orders groups: first stranded ones, then other affected ones, then those with positions, then those without.
-func rank(v *incident.GroupView) int {
+func rank(v *topics.GroupView) int {
 	switch {
 	case v.Harmed() > 0:
 		return 0
@@ -140,10 +141,10 @@ func rank(v *incident.GroupView) int {
 	return 3
 }
 
-func affected(v *incident.GroupView) int { return v.Count((*incident.Meeting).Affected) }
+func affected(v *topics.GroupView) int { return v.Count((*topics.Meeting).Affected) }
 
 // block shows one group.
-func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
+func (t *Groups) block(v *topics.GroupView, allAbsent bool) []string {
 	lines := page.Lines(page.Wrap("", t.head(v)+words.When(v.Commits() > 0, "; "+words.Quantity(v.Commits(), "commit"))))
 	lines.Add(t.members(v)...)
 	if s := narrate.PipelineSentence(v); s != "" {
@@ -220,8 +221,8 @@ func (t *Groups) sources() []string {
 }
 
 // Topics are the internal topics that hold positions.
-func (t *Groups) Topics() []*incident.InternalTopic {
-	return []*incident.InternalTopic{&t.Groups.InternalTopic, &t.Groups.Shares}
+func (t *Groups) Topics() []*topics.InternalTopic {
+	return []*topics.InternalTopic{&t.Groups.InternalTopic, &t.Groups.Shares}
 }
 
 // missing names the partitions of the internal topics that exist but are not among the inputs.
@@ -248,7 +249,7 @@ func (t *Groups) missing() []string {
 	return lines
 }
 
-func (t *Groups) clusters() (out []*incident.Cluster) {
+func (t *Groups) clusters() (out []*model.Cluster) {
 	for _, p := range t.Groups.Partitions {
 		out = lists.AppendNew(out, p.Cluster)
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -14,7 +14,7 @@ import (
 )
 
 // head returns the heading of a group, with its kind, state, and generation or epoch.
-func (t *Groups) head(v *incident.GroupView) string {
+func (t *Groups) head(v *topics.GroupView) string {
 	s := visible.Clip(visible.Escape(v.Group), 2*page.MaxCell)
 	if v.Group == "" {
 		s = `"" (the empty group id)`
@@ -53,7 +53,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 // shownMembers is how many members are named without --members.
 const shownMembers = 4
 
-func (t *Groups) members(v *incident.GroupView) []string {
+func (t *Groups) members(v *topics.GroupView) []string {
 	if v.State == nil || len(v.State.Members) == 0 {
 		return nil
 	}
@@ -81,7 +81,7 @@ func (t *Groups) members(v *incident.GroupView) []string {
 	return tab.Lines("  ")
 }
 
-func assignment(m *incident.GroupMember) string {
+func assignment(m *topics.GroupMember) string {
 	var parts words.Phrases
 	for _, a := range m.Assigned {
 		name := a.Topic

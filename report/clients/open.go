@@ -5,18 +5,20 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 	"kafsck/report/page"
 )
 
 // openRow is one open transaction and the copies that hold it.
 type openRow struct {
-	*incident.OpenTransaction
-	copies []*incident.CopyTransactions
+	*txns.OpenTransaction
+	copies []*txns.CopyTransactions
 	live   bool // on some live replica
 	// behind is set if the transaction has ended in the leader's log, and these copies have not fetched its marker yet.
 	behind bool
@@ -24,7 +26,7 @@ type openRow struct {
 
 // leaderCopy returns the transactions in the leader's replica, or nil if there is no leader or its log is not
 // among the inputs.
-func leaderCopy(p *incident.Partition, tx *incident.Transactions) *incident.CopyTransactions {
+func leaderCopy(p *model.Partition, tx *txns.Transactions) *txns.CopyTransactions {
 	for c := range lists.Pointers(tx.Copies) {
 		if ruling(p, c.Copy) && !c.Copy.Extra {
 			return c
@@ -35,7 +37,7 @@ func leaderCopy(p *incident.Partition, tx *incident.Transactions) *incident.Copy
 
 // ended reports whether a transaction that is open on followers has ended on the leader. That is so if the
 // leader's log covers the transaction, is longer than the followers' logs, and does not list it as open.
-func (r *openRow) ended(leader *incident.CopyTransactions) bool {
+func (r *openRow) ended(leader *txns.CopyTransactions) bool {
 	if leader == nil || slices.Contains(r.copies, leader) || r.Hanging || r.MarkerMissed {
 		return false
 	}
@@ -50,7 +52,7 @@ func (r *openRow) ended(leader *incident.CopyTransactions) bool {
 
 // openRows merges the same open transaction of several replicas into one row. The row describes the leader's copy
 // if it has the transaction, and otherwise the first copy.
-func openRows(p *incident.Partition, tx *incident.Transactions) (out []openRow) {
+func openRows(p *model.Partition, tx *txns.Transactions) (out []openRow) {
 	type key struct {
 		producer, first int64
 		epoch           int16
@@ -80,13 +82,13 @@ func openRows(p *incident.Partition, tx *incident.Transactions) (out []openRow) 
 	return out
 }
 
-func ruling(p *incident.Partition, c *incident.Copy) bool {
+func ruling(p *model.Partition, c *model.Copy) bool {
 	return p.Ruling.Leader != nil && *p.Ruling.Leader == c.Broker && c.State == replica.Live
 }
 
 // endedText counts the finished transactions of the copy that has the most.
-func endedText(tx *incident.Transactions) string {
-	var most *incident.CopyTransactions
+func endedText(tx *txns.Transactions) string {
+	var most *txns.CopyTransactions
 	for c := range lists.Pointers(tx.Copies) {
 		if most == nil || c.Committed+c.Aborted > most.Committed+most.Aborted {
 			most = c
@@ -134,7 +136,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 }
 
 // holders names the brokers of copies, with the state of those that are not live.
-func holders(copies []*incident.CopyTransactions) string {
+func holders(copies []*txns.CopyTransactions) string {
 	var names []string
 	for _, c := range copies {
 		names = lists.AppendNew(names, page.CopyName(c.Copy))
@@ -168,7 +170,7 @@ func whys(rows []openRow, all bool) []string {
 	return lines
 }
 
-func producerEpochs(x *replica.Transaction) string {
+func producerEpochs(x *transactions.Transaction) string {
 	if x.SpansEpochs() {
 		return fmt.Sprintf("%d–%d", x.FirstEpoch, x.ProducerEpoch)
 	}

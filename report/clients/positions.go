@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -18,10 +18,10 @@ import (
 const firstLogColumn, lastLogColumn = 2, 4
 
 // positionTable returns a table with a row for each position, followed by the pending commits.
-func positionTable(v *incident.GroupView, shown []*incident.GroupPosition, allAbsent bool) []string {
+func positionTable(v *topics.GroupView, shown []*topics.GroupPosition, allAbsent bool) []string {
 	tab := page.Table{Header: []string{"PARTITION", ">OFFSET", ">LOG START", ">LOG END", ">LAG", ">LEADER EPOCH", "COMMITTED", ""}, Wrap: true}
 	known := false
-	add := func(p *incident.GroupPosition, note string) {
+	add := func(p *topics.GroupPosition, note string) {
 		cells := row(p, allAbsent)
 		if note != "" {
 			cells[7] = note
@@ -48,20 +48,20 @@ func positionTable(v *incident.GroupView, shown []*incident.GroupPosition, allAb
 }
 
 // topicTable adds up the positions of a group by topic, in the order of their first positions.
-func topicTable(positions []*incident.GroupPosition) []string {
-	var topics lists.Groups[string, *incident.GroupPosition]
+func topicTable(positions []*topics.GroupPosition) []string {
+	var names lists.Groups[string, *topics.GroupPosition]
 	for _, p := range positions {
-		topics.Add(p.Topic, p)
+		names.Add(p.Topic, p)
 	}
 	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">AFFECTED", ">LAG", "LAST COMMIT"}}
-	for topic, list := range topics.All {
+	for topic, list := range names.All {
 		var lag int64
 		for _, p := range list {
 			lag = verdict.Sum(lag, max(p.Meeting.Lag, 0))
 		}
-		unknown := len(lists.Filter(list, func(p *incident.GroupPosition) bool { return p.Meeting.Lag < 0 }))
-		affected := lists.Filter(list, func(p *incident.GroupPosition) bool { return trouble(p) <= 1 })
-		last := lists.MaxBy(list, func(p *incident.GroupPosition) int64 { return p.CommitMs })
+		unknown := len(lists.Filter(list, func(p *topics.GroupPosition) bool { return p.Meeting.Lag < 0 }))
+		affected := lists.Filter(list, func(p *topics.GroupPosition) bool { return trouble(p) <= 1 })
+		last := lists.MaxBy(list, func(p *topics.GroupPosition) int64 { return p.CommitMs })
 		lagCell := words.If(unknown == len(list), "?", words.Comma(lag)+words.When(unknown > 0, "+"))
 		tab.Add(topic, words.Comma(len(list)), words.Comma(len(affected)), lagCell, words.TimeOr(last.CommitMs, ""))
 	}
@@ -69,7 +69,7 @@ func topicTable(positions []*incident.GroupPosition) []string {
 }
 
 // chosen returns the positions to show, the affected ones first.
-func (t *Groups) chosen(v *incident.GroupView) (out []*incident.GroupPosition) {
+func (t *Groups) chosen(v *topics.GroupView) (out []*topics.GroupPosition) {
 	for p := range v.Positions() {
 		if !p.Deleted || t.All {
 			out = append(out, &p)
@@ -79,19 +79,19 @@ func (t *Groups) chosen(v *incident.GroupView) (out []*incident.GroupPosition) {
 	return out
 }
 
-func trouble(p *incident.GroupPosition) int {
+func trouble(p *topics.GroupPosition) int {
 	switch {
 	case p.Deleted:
 		return 3
 	case p.Meeting.Harmful():
 		return 0
-	case p.Meeting.Kind == incident.BelowStart || p.Meeting.Affected() || len(p.Movements().List) > 0:
+	case p.Meeting.Kind == topics.BelowStart || p.Meeting.Affected() || len(p.Movements().List) > 0:
 		return 1
 	}
 	return 2
 }
 
-func row(p *incident.GroupPosition, allAbsent bool) []string {
+func row(p *topics.GroupPosition, allAbsent bool) []string {
 	known := func(n int64) string {
 		return words.NumberOr(n, "?")
 	}
@@ -103,7 +103,7 @@ func row(p *incident.GroupPosition, allAbsent bool) []string {
 		cells[1], cells[2], cells[3], cells[4] = "-", "", "", ""
 	}
 	cells[6] = words.TimeOr(ms, "")
-	if m.Kind == incident.BeyondEnd || m.Kind == incident.CommitLost {
+	if m.Kind == topics.BeyondEnd || m.Kind == topics.CommitLost {
 		cells[4] = "-" // the lag does not exist here, rather than being unknown
 	}
 	cells[7] = strings.Join(narrate.PositionNotes(p, allAbsent), ", ")
@@ -111,7 +111,7 @@ func row(p *incident.GroupPosition, allAbsent bool) []string {
 }
 
 // explanations says what the notes of a group's positions mean: each cause once, with the partitions it applies to.
-func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (out page.Lines) {
+func explanations(v *topics.GroupView, positions []*topics.GroupPosition) (out page.Lines) {
 	var bySentence lists.Groups[string, string]
 	for _, p := range positions {
 		for _, s := range narrate.ExplainPosition(v, p) {

@@ -3,7 +3,8 @@ package clients
 import (
 	"fmt"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/page"
@@ -26,7 +27,7 @@ type abort struct {
 }
 
 // AddTimedOut adds the transactions of a partition that ran into their timeout.
-func (t *Txns) AddTimedOut(p *incident.Partition, list []incident.TimedOutTransaction) {
+func (t *Txns) AddTimedOut(p *model.Partition, list []txns.TimedOutTransaction) {
 	all := &t.timeouts
 	if all.distinct == nil {
 		all.distinct = map[abort]bool{}

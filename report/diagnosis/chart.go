@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/base/visible"
@@ -27,7 +27,7 @@ type soleChart struct {
 	partitions, affected int
 }
 
-func (c *soleChart) add(x *incident.Partition, affected bool, width int, ascii bool) {
+func (c *soleChart) add(x *model.Partition, affected bool, width int, ascii bool) {
 	c.partitions++
 	if affected {
 		c.affected++
@@ -54,14 +54,14 @@ func (c *soleChart) placeIn(s *sheet) {
 }
 
 // partitionChart draws the leader epochs of the directories of a partition.
-func partitionChart(x *incident.Partition, width int, ascii bool) []string {
+func partitionChart(x *model.Partition, width int, ascii bool) []string {
 	var bars []bar
 	for _, c := range x.Copies {
 		if !c.Readable() || (c.State.IsSetAside() && !isTruncatedEnd(x, c)) {
 			continue
 		}
 		label := words.When(c.Broker.Known, "broker ") + page.CopyName(c)
-		if slices.ContainsFunc(x.Copies, func(o *incident.Copy) bool { return o != c && o.Broker == c.Broker && o.State == c.State }) {
+		if slices.ContainsFunc(x.Copies, func(o *model.Copy) bool { return o != c && o.Broker == c.Broker && o.State == c.State }) {
 			label += " " + visible.Escape(c.Dir)
 		}
 		if c == x.Ruling.LeaderCopy && !x.Ruling.Guess {
@@ -77,11 +77,11 @@ func partitionChart(x *incident.Partition, width int, ascii bool) []string {
 }
 
 // isTruncatedEnd reports whether kafsck prestart has kept a copy, and its broker has truncated some of it since.
-func isTruncatedEnd(x *incident.Partition, c *incident.Copy) bool {
+func isTruncatedEnd(x *model.Partition, c *model.Copy) bool {
 	if c.State != replica.Prestart || !c.Readable() {
 		return false
 	}
-	return slices.ContainsFunc(x.ReadableLive(), func(now *incident.Copy) bool {
+	return slices.ContainsFunc(x.ReadableLive(), func(now *model.Copy) bool {
 		// The end of a log with a hole lacks the batches that a repair has put back, so only its last one is compared.
 		last := c.Log.LogEndOffset - 1
 		isReplaced := now.Log.DivergesFrom(c.Log) && now.EpochAt(last) != c.EpochAt(last)
@@ -90,7 +90,7 @@ func isTruncatedEnd(x *incident.Partition, c *incident.Copy) bool {
 }
 
 // offsetsInQuestion returns the offsets from the first to the last lost one, or else those at which replicas differ.
-func offsetsInQuestion(x *incident.Partition) offsetRange {
+func offsetsInQuestion(x *model.Partition) offsetRange {
 	all := offsetRange{From: math.MaxInt64}
 	include := func(from, to int64) { all = offsetRange{From: min(all.From, from), To: max(all.To, to)} }
 	for _, l := range x.Losses {

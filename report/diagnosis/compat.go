@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/report/page"
 )
@@ -25,7 +25,7 @@ func (t *Triage) openOwn(isEmpty bool) {
 	}
 }
 
-func (t *Triage) addToOwn(x *incident.Partition) {
+func (t *Triage) addToOwn(x *model.Partition) {
 	if t.Scope.Verdict == nil {
 		t.openOwn(false)
 		t.own.open.Add(x)

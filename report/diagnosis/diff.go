@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -19,7 +19,7 @@ import (
 )
 
 // meaning says what a divergence means for its two brokers.
-func meaning(d *incident.Divergence) string {
+func meaning(d *model.Divergence) string {
 	copies, sides := OrderSides(d)
 	a, b := sideName(copies, 0), sideName(copies, 1)
 	lacks, has := b, a // lacks is the side without records in the range
@@ -28,7 +28,7 @@ func meaning(d *incident.Divergence) string {
 	}
 	fault := "both brokers"
 	if d.Bad >= 0 {
-		fault = sideName([2]*incident.Copy{d.A, d.B}, d.Bad)
+		fault = sideName([2]*model.Copy{d.A, d.B}, d.Bad)
 	}
 	var s string
 	switch d.Kind {
@@ -71,7 +71,7 @@ func meaning(d *incident.Divergence) string {
 }
 
 // missingKeys returns the subject and verb of a sentence about keys that a replica lacks.
-func missingKeys(d *incident.Divergence) string {
+func missingKeys(d *model.Divergence) string {
 	switch {
 	case d.Key == "":
 		return words.Plural(d.To-d.From, "the latest value of a key is", "the latest values of keys are")
@@ -82,7 +82,7 @@ func missingKeys(d *incident.Divergence) string {
 }
 
 // sideName names one of two compared copies. It adds the state or the directory if the broker does not identify it.
-func sideName(copies [2]*incident.Copy, i int) string {
+func sideName(copies [2]*model.Copy, i int) string {
 	name := visible.Escape(copies[i].Broker.Label())
 	switch c := copies[i]; {
 	case copies[0].Broker == copies[1].Broker && copies[0].State == copies[1].State:
@@ -134,7 +134,7 @@ type normalRange struct {
 }
 
 // Add adds one partition. Only the text to print is kept.
-func (t *Diff) Add(x *incident.Partition) {
+func (t *Diff) Add(x *model.Partition) {
 	before := len(t.items)
 	t.classify(x)
 	t.chart.add(x, len(t.items) > before, t.Width, t.ASCII)
@@ -146,12 +146,12 @@ func (t *Diff) Add(x *incident.Partition) {
 	}
 }
 
-func (t *Diff) classify(x *incident.Partition) {
+func (t *Diff) classify(x *model.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
 	compared := t.verdict.Seen.By[verdict.Compared]
 	t.verdict.Add(x)
-	live := lists.Without(x.Copies, func(c *incident.Copy) bool { return !c.IsCompared() || c.Err != nil })
-	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" })
+	live := lists.Without(x.Copies, func(c *model.Copy) bool { return !c.IsCompared() || c.Err != nil })
+	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u model.Undetermined) bool { return u.Collect != "" })
 	it := item{topic: x.Topic, partition: x.Name, totals: verdict.Total(x.Topic, x.Losses)}
 	switch {
 	case verdict.Diverges(x):
@@ -172,7 +172,7 @@ func (t *Diff) classify(x *incident.Partition) {
 	case !x.Ruling.Judged || lacksDetail:
 		it.class, it.prose = verdict.Undetermined, name+" cannot be compared"
 		it.short = name + ": " + whyUncompared(x)
-	case slices.ContainsFunc(x.Divergences, func(d incident.Divergence) bool { return verdict.Matters(&d) }): // the replicas are uneven after a crash
+	case slices.ContainsFunc(x.Divergences, func(d model.Divergence) bool { return verdict.Matters(&d) }): // the replicas are uneven after a crash
 		it.class, it.label, it.prose = verdict.Warning, "UNEVEN", name+": "+logEnds(live)
 		t.items = append(t.items, it)
 		return
@@ -220,7 +220,7 @@ func (t *Diff) classify(x *incident.Partition) {
 	t.items = append(t.items, it)
 }
 
-func whyUncompared(x *incident.Partition) string {
+func whyUncompared(x *model.Partition) string {
 	if !x.Ruling.Judged {
 		return x.Ruling.Reason
 	}
@@ -228,9 +228,9 @@ func whyUncompared(x *incident.Partition) string {
 }
 
 // compare adds each divergence of a partition to its item, with what either side holds.
-func (t *Diff) compare(it *item, x *incident.Partition) {
-	var pair [2]*incident.Copy
-	counts := map[[2]*incident.Copy]string{}
+func (t *Diff) compare(it *item, x *model.Partition) {
+	var pair [2]*model.Copy
+	counts := map[[2]*model.Copy]string{}
 	if totals := pairTotals(x); len(totals) > 1 { // the headline has only one of them
 		for _, total := range totals {
 			counts[total.copies] = words.When(total.sum() > 0, "; "+total.counts(false))
@@ -241,7 +241,7 @@ func (t *Diff) compare(it *item, x *incident.Partition) {
 		copies, sides := OrderSides(d)
 		if copies != pair {
 			pair = copies
-			it.row("compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d)+counts[[2]*incident.Copy{d.A, d.B}])
+			it.row("compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d)+counts[[2]*model.Copy{d.A, d.B}])
 		}
 		it.row(string(d.Kind), words.Offsets(d.Start(), d.To)+": "+meaning(d))
 		if d.Missed != nil {
@@ -268,7 +268,7 @@ var differenceNames = map[diff.Kind]string{
 }
 
 // normalReason says why a difference is harmless.
-func normalReason(d *incident.Divergence) string {
+func normalReason(d *model.Divergence) string {
 	switch {
 	case d.CopiedLater:
 		return "copied at different times"
@@ -279,7 +279,7 @@ func normalReason(d *incident.Divergence) string {
 }
 
 // logEnds lists where the replicas end.
-func logEnds(replicas []*incident.Copy) string {
+func logEnds(replicas []*model.Copy) string {
 	var ends []string
 	for _, c := range replicas {
 		ends = append(ends, fmt.Sprintf("%d on %s", c.Log.LogEndOffset, c.Broker.Label()))
@@ -288,7 +288,7 @@ func logEnds(replicas []*incident.Copy) string {
 }
 
 // differenceKinds names what is wrong with the replicas of a partition.
-func differenceKinds(x *incident.Partition) (kinds []string) {
+func differenceKinds(x *model.Partition) (kinds []string) {
 	for i := range x.Divergences {
 		if d := &x.Divergences[i]; verdict.Matters(d) {
 			kinds = append(kinds, cmp.Or(differenceNames[d.Kind], string(d.Kind)))
@@ -298,7 +298,7 @@ func differenceKinds(x *incident.Partition) (kinds []string) {
 }
 
 // prefix says up to which offset two replicas are identical.
-func prefix(d *incident.Divergence) string {
+func prefix(d *model.Divergence) string {
 	start := max(d.A.Log.LogStartOffset, d.B.Log.LogStartOffset)
 	end := min(d.CommonEnd, d.Start())
 	if end <= start {
@@ -308,7 +308,7 @@ func prefix(d *incident.Divergence) string {
 }
 
 // extent returns the offsets that all of the replicas have.
-func extent(live []*incident.Copy) string {
+func extent(live []*model.Copy) string {
 	from, to := live[0].Log.LogStartOffset, live[0].Log.LogEndOffset
 	for _, c := range live {
 		from, to = max(from, c.Log.LogStartOffset), min(to, c.Log.LogEndOffset)
@@ -457,8 +457,8 @@ const oneReplica = ": one replica only, nothing to compare"
 
 // OrderSides returns the sides of a divergence in the order in which they are shown: the leader first, otherwise
 // the longer log, otherwise the lower broker id.
-func OrderSides(d *incident.Divergence) ([2]*incident.Copy, [2]diff.Side) {
-	copies, sides := [2]*incident.Copy{d.A, d.B}, d.Sides
+func OrderSides(d *model.Divergence) ([2]*model.Copy, [2]diff.Side) {
+	copies, sides := [2]*model.Copy{d.A, d.B}, d.Sides
 	endA, endB := d.A.Log.LogEndOffset, d.B.Log.LogEndOffset
 	if d.Ruled {
 		return copies, sides
@@ -471,7 +471,7 @@ func OrderSides(d *incident.Divergence) ([2]*incident.Copy, [2]diff.Side) {
 }
 
 // brokerLess orders brokers: known ids first, ascending, then names.
-func brokerLess(a, b incident.BrokerRef) bool {
+func brokerLess(a, b model.BrokerRef) bool {
 	if a.Known != b.Known {
 		return a.Known
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -13,19 +13,19 @@ import (
 
 // pairTotal adds up the divergences of two copies.
 type pairTotal struct {
-	copies [2]*incident.Copy
+	copies [2]*model.Copy
 	diff.Count
 	// first is the first fork, or else the first divergence that matters. It is nil if all are normal.
-	first *incident.Divergence
+	first *model.Divergence
 }
 
-func isFork(d *incident.Divergence) bool {
+func isFork(d *model.Divergence) bool {
 	return d.Fork != nil || slices.Contains([]diff.Kind{diff.EpochFork, diff.ContentFork, diff.SameEpochConflict}, d.Kind)
 }
 
-func pairTotals(x *incident.Partition) (totals []pairTotal) {
+func pairTotals(x *model.Partition) (totals []pairTotal) {
 	for d := range lists.Pointers(x.Divergences) {
-		copies := [2]*incident.Copy{d.A, d.B}
+		copies := [2]*model.Copy{d.A, d.B}
 		if len(totals) == 0 || lists.Last(totals).copies != copies {
 			totals = append(totals, pairTotal{copies: copies})
 		}
@@ -76,7 +76,7 @@ func (t pairTotal) counts(isOnlyPair bool) string {
 
 // differenceHeadline says where the copies of a partition fork, and what each lacks. Of several pairs it takes the one
 // with the most records at stake. Some divergence must matter.
-func differenceHeadline(x *incident.Partition, name string) string {
+func differenceHeadline(x *model.Partition, name string) string {
 	totals := lists.Filter(pairTotals(x), func(t pairTotal) bool { return t.first != nil })
 	if forks := lists.Filter(totals, func(t pairTotal) bool { return isFork(t.first) }); len(forks) > 0 {
 		totals = forks
@@ -89,12 +89,12 @@ func differenceHeadline(x *incident.Partition, name string) string {
 	if t.sum() == 0 || d.Kind == diff.Damaged || d.Missed != nil {
 		return where + meaning(d)
 	}
-	isOnlyPair := len(lists.Filter(x.Copies, (*incident.Copy).IsCompared)) == 2
+	isOnlyPair := len(lists.Filter(x.Copies, (*model.Copy).IsCompared)) == 2
 	return where + t.counts(isOnlyPair) + words.When(!d.A.IsRelatedTo(d.B), ", unless they are different partitions")
 }
 
 // mayForkEarlier reports whether the copies do not reach back to a point at which they agree.
-func mayForkEarlier(d *incident.Divergence) bool {
+func mayForkEarlier(d *model.Divergence) bool {
 	if d.Fork != nil {
 		return d.Fork.MayBeEarlier()
 	}
@@ -102,13 +102,13 @@ func mayForkEarlier(d *incident.Divergence) bool {
 }
 
 // lagClause gives the greatest normal difference of a partition that has divergences, or "".
-func lagClause(x *incident.Partition) string {
+func lagClause(x *model.Partition) string {
 	t := lists.MaxBy(pairTotals(x), pairTotal.sum)
 	return words.When(t.sum() > 0, t.counts(false))
 }
 
 // hasUnknownLeader reports whether neither the metadata nor the user say who leads, or that nobody does.
-func hasUnknownLeader(x *incident.Partition) bool { return x.Ruling.Guess || x.Ruling.Basis == "" }
+func hasUnknownLeader(x *model.Partition) bool { return x.Ruling.Guess || x.Ruling.Basis == "" }
 
 // These say on what it depends that a shorter log is harmless, and how to settle that.
 const (
@@ -117,8 +117,8 @@ const (
 )
 
 // lagWithoutLeader describes the records that the shorter of two logs lacks, if either may be the leader's.
-func lagWithoutLeader(d *incident.Divergence) string {
-	copies := [2]*incident.Copy{d.A, d.B}
+func lagWithoutLeader(d *model.Divergence) string {
+	copies := [2]*model.Copy{d.A, d.B}
 	longer := 0
 	if d.B.Log.LogEndOffset > d.A.Log.LogEndOffset {
 		longer = 1

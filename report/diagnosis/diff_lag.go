@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -21,7 +21,7 @@ type lag struct {
 func (l lag) count() string { return words.When(l.isEstimated, "up to ") + words.Records(l.records) }
 
 // lagOf returns the zero value unless a divergence is a lag that was counted.
-func lagOf(d *incident.Divergence) lag {
+func lagOf(d *model.Divergence) lag {
 	if d.Kind != diff.Behind || d.Count == nil {
 		return lag{}
 	}
@@ -29,11 +29,11 @@ func lagOf(d *incident.Divergence) lag {
 	if d.Count.Records[1] > d.Count.Records[0] {
 		longer = 1
 	}
-	return lag{sideName([2]*incident.Copy{d.A, d.B}, 1-longer), d.Count.Records[longer], d.Count.Estimated}
+	return lag{sideName([2]*model.Copy{d.A, d.B}, 1-longer), d.Count.Records[longer], d.Count.Estimated}
 }
 
 // isPlainLag reports whether nothing more has to be said about a lag.
-func isPlainLag(d *incident.Divergence) bool {
+func isPlainLag(d *model.Divergence) bool {
 	isRebuilt := verdict.IsRebuilt(d.A, d.B) || verdict.IsRebuilt(d.B, d.A)
 	return d.Fork == nil && !isRebuilt && d.A.IsRelatedTo(d.B)
 }
@@ -42,7 +42,7 @@ func isPlainLag(d *incident.Divergence) bool {
 type lagSums map[string]lag
 
 // add adds a partition. Without a leader, a replica is compared with several others, and only its greatest lag counts.
-func (sums lagSums) add(x *incident.Partition) {
+func (sums lagSums) add(x *model.Partition) {
 	greatest := map[string]lag{}
 	for d := range lists.Pointers(x.Divergences) {
 		if l := lagOf(d); l.records > greatest[l.name].records {

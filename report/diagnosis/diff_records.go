@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/aligned"
 	"kafsck/internal/answer/record"
 	"kafsck/internal/answer/recordtext"
@@ -33,8 +33,8 @@ type DiffRecords struct {
 }
 
 // Add reads the records of a partition, and returns the reads that have failed.
-func (t *DiffRecords) Add(ctx context.Context, x *incident.Partition) (failed []logdir.PathError) {
-	list := lists.Filter(x.Divergences, func(d incident.Divergence) bool { return verdict.Matters(&d) })
+func (t *DiffRecords) Add(ctx context.Context, x *model.Partition) (failed []logdir.PathError) {
+	list := lists.Filter(x.Divergences, func(d model.Divergence) bool { return verdict.Matters(&d) })
 	if len(list) == 0 && t.Normal {
 		list = x.Divergences
 	}
@@ -45,7 +45,7 @@ func (t *DiffRecords) Add(ctx context.Context, x *incident.Partition) (failed []
 	if t.omitted() > 0 {
 		return nil
 	}
-	var pairs lists.Groups[[2]*incident.Copy, *incident.Divergence]
+	var pairs lists.Groups[[2]*model.Copy, *model.Divergence]
 	for d := range lists.Pointers(list) {
 		copies, _ := OrderSides(d)
 		pairs.Add(copies, d)
@@ -61,7 +61,7 @@ func (t *DiffRecords) Add(ctx context.Context, x *incident.Partition) (failed []
 
 var diffSigns = [2]string{"-", "+"}
 
-func (t *DiffRecords) addPair(ctx context.Context, x *incident.Partition, copies [2]*incident.Copy, list []*incident.Divergence) error {
+func (t *DiffRecords) addPair(ctx context.Context, x *model.Partition, copies [2]*model.Copy, list []*model.Divergence) error {
 	source := &aligned.Source{Records: true, Decoder: record.Decoders{Schemas: t.Schemas}.For(x.Topic)}
 	t.lines.Add("")
 	for i, c := range copies {
@@ -98,7 +98,7 @@ func (t *DiffRecords) addPair(ctx context.Context, x *incident.Partition, copies
 	return nil
 }
 
-func whyNotShown(c *incident.Copy, from, to int64) string {
+func whyNotShown(c *model.Copy, from, to int64) string {
 	if c.Log.Lacks(from, to, bundle.Records) != nil {
 		return "The bundle of " + c.Broker.Label() + " does not have these records. Give its log directory to see them."
 	}

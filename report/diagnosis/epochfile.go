@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -18,14 +18,14 @@ import (
 const maxDefects = 8
 
 // lacksOnlyBatches reports whether an epoch file differs from its log only because batches are missing there.
-func lacksOnlyBatches(c *incident.CopyEpochs) bool {
+func lacksOnlyBatches(c *model.CopyEpochs) bool {
 	defects := lists.Without(c.Differences, func(d epoch.Difference) bool { return d.Legitimate })
 	isOther := func(d epoch.Difference) bool { return d.Kind != epoch.BatchesMissing }
 	return len(defects) > 0 && !slices.ContainsFunc(defects, isOther)
 }
 
 // defectRows lists what is wrong with an epoch file, then shows it as written, as loaded and as rebuilt.
-func defectRows(c *incident.CopyEpochs, name string) []string {
+func defectRows(c *model.CopyEpochs, name string) []string {
 	if c.Agree {
 		return nil
 	}
@@ -57,7 +57,7 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 }
 
 // suspectRows lists the batches with an unconfirmed epoch.
-func suspectRows(c *incident.CopyEpochs, name string) []string {
+func suspectRows(c *model.CopyEpochs, name string) []string {
 	var lines page.Lines
 	for i, s := range c.Suspects {
 		if i == maxDefects {
@@ -117,12 +117,12 @@ var legitimateReasons = map[epoch.DifferenceKind]string{
 	epoch.BatchesDamaged:   "the first batches of these epochs are damaged, so the entries cannot be checked",
 	epoch.CompactedAway:    "compaction removed the first batches of these epochs, and the file keeps their original offsets",
 	epoch.EpochFallsBack:   "batches of an older epoch follow newer ones. Kafka before 2.0 allows that (KIP-279), and the replicas may have diverged unnoticed",
-	incident.LaterStart:    "the replica fetched this epoch after the leader had compacted it",
-	incident.LeaderUnknown: "the leader's file lacks the current epoch: the file was copied before the election, or the broker has since restarted or moved the replica to another disk",
+	model.LaterStart:       "the replica fetched this epoch after the leader had compacted it",
+	model.LeaderUnknown:    "the leader's file lacks the current epoch: the file was copied before the election, or the broker has since restarted or moved the replica to another disk",
 }
 
 // legitimateRows lists the legitimate differences, one row for each kind.
-func legitimateRows(e *incident.Epochs, names []string) []string {
+func legitimateRows(e *model.Epochs, names []string) []string {
 	type group struct {
 		kind   epoch.DifferenceKind
 		reason string // used if the group has only one difference
@@ -171,18 +171,18 @@ func legitimateRows(e *incident.Epochs, names []string) []string {
 }
 
 // beginsFork reports whether replicas diverge at an entry of a checkpoint, which must then not be called normal.
-func beginsFork(e *incident.Epochs, d epoch.Difference) bool {
-	return slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool {
+func beginsFork(e *model.Epochs, d epoch.Difference) bool {
+	return slices.ContainsFunc(e.Pairs, func(p model.EpochPair) bool {
 		return p.Parted && p.Offset == d.StartOffset && slices.Contains(p.Epochs[:], d.Epoch)
 	})
 }
 
 // commonHistoryRows says up to which offset the replicas have the same leader epochs.
-func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
+func commonHistoryRows(x *model.Partition, e *model.Epochs) []string {
 	if len(e.Pairs) == 0 {
 		return nil
 	}
-	same := !slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool {
+	same := !slices.ContainsFunc(e.Pairs, func(p model.EpochPair) bool {
 		return p.Meeting != e.Pairs[0].Meeting || p.Parted || !p.Overlap
 	})
 	if same && slices.ContainsFunc(e.Copies, isBare) {
@@ -194,7 +194,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 	var parted, apart page.Lines
 	var extents lists.Groups[epoch.Meeting, string]
 	for _, p := range e.Pairs {
-		sides := [2]*incident.Copy{p.A, p.B}
+		sides := [2]*model.Copy{p.A, p.B}
 		a, b := sideName(sides, 0), sideName(sides, 1)
 		switch {
 		case p.Unproved && (p.A.IsBareCheckpoint() || p.B.IsBareCheckpoint()):
@@ -215,7 +215,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		case !p.Overlap:
 			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have no offsets in common", a, b))...)
 		default:
-			extents.Add(p.Meeting, page.Brokers([]incident.BrokerRef{p.A.Broker, p.B.Broker}))
+			extents.Add(p.Meeting, page.Brokers([]model.BrokerRef{p.A.Broker, p.B.Broker}))
 		}
 	}
 	lines := slices.Concat(parted, apart)

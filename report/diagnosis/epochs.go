@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -51,7 +51,7 @@ type Epochs struct {
 }
 
 // Add adds one partition. Only the text to print is kept.
-func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
+func (t *Epochs) Add(x *model.Partition, e *model.Epochs) {
 	defects, suspect := 0, 0
 	damagedBefore := len(t.damaged)
 	t.losses.Add(x)
@@ -75,7 +75,7 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 			}
 		}
 	}
-	diverged, parted := lists.Find(e.Pairs, func(p incident.EpochPair) bool { return p.Parted })
+	diverged, parted := lists.Find(e.Pairs, func(p model.EpochPair) bool { return p.Parted })
 	unread := len(x.Errors) > 0
 	if defects > 0 {
 		t.defects++
@@ -95,10 +95,10 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 		t.replica = replicaHeadline(&e.Copies[0])
 	}
 	t.suspect += suspect
-	if slices.ContainsFunc(x.Copies, func(c *incident.Copy) bool { return isTruncatedEnd(x, c) }) {
+	if slices.ContainsFunc(x.Copies, func(c *model.Copy) bool { return isTruncatedEnd(x, c) }) {
 		t.truncated = append(t.truncated, visible.Escape(x.Name))
 	}
-	if slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return c.Copy.Log.HasLegacy }) {
+	if slices.ContainsFunc(e.Copies, func(c model.CopyEpochs) bool { return c.Copy.Log.HasLegacy }) {
 		t.legacy++
 	}
 	if slices.ContainsFunc(e.Copies, hasBatchEpochs) {
@@ -133,12 +133,12 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	t.fine = append(t.fine, name+": "+summary(e))
 }
 
-func hasBatchEpochs(c incident.CopyEpochs) bool {
+func hasBatchEpochs(c model.CopyEpochs) bool {
 	l := c.Copy.Log
 	return len(l.Lineage.In(l.LogStartOffset, l.LogEndOffset)) > 0
 }
 
-func damagedOffsets(c *incident.CopyEpochs) string {
+func damagedOffsets(c *model.CopyEpochs) string {
 	var ranges []string
 	for _, d := range c.Damaged {
 		ranges = append(ranges, words.Span(d.From, d.To))
@@ -147,13 +147,13 @@ func damagedOffsets(c *incident.CopyEpochs) string {
 	return words.If(isOne, "offset ", "offsets ") + words.Some(ranges, 3)
 }
 
-func hasDamageOfUnknownEpoch(c *incident.CopyEpochs) bool {
+func hasDamageOfUnknownEpoch(c *model.CopyEpochs) bool {
 	l := c.Copy.Log
 	return !l.HasLegacy && slices.ContainsFunc(c.Damaged, func(d replica.Span) bool { return l.ShownEpochs(d.From, d.To) == nil })
 }
 
 // summary describes a partition in a few words.
-func summary(e *incident.Epochs) string {
+func summary(e *model.Epochs) string {
 	known := map[int32]bool{}
 	for i := range e.Copies {
 		for _, r := range e.Copies[i].Ranges {
@@ -165,7 +165,7 @@ func summary(e *incident.Epochs) string {
 
 // block shows one partition in full: the bars, the table of epochs, faults in the files, and how far the replicas
 // agree.
-func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
+func (t *Epochs) block(x *model.Partition, e *model.Epochs) string {
 	lines := page.Lines{page.PartitionLabel(t.Paths, x)}
 	for _, err := range x.Errors {
 		lines.Row(2, "not read", err.Error())
@@ -186,7 +186,7 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 }
 
 // copyNames names each copy by its broker, and by its state or directory where that is not enough.
-func copyNames(e *incident.Epochs, noun string) []string {
+func copyNames(e *model.Epochs, noun string) []string {
 	names, used := make([]string, len(e.Copies)), map[string]bool{}
 	for i := range e.Copies {
 		c := e.Copies[i].Copy
@@ -199,9 +199,9 @@ func copyNames(e *incident.Epochs, noun string) []string {
 	return names
 }
 
-func isBare(c incident.CopyEpochs) bool { return c.Copy.IsBareCheckpoint() }
+func isBare(c model.CopyEpochs) bool { return c.Copy.IsBareCheckpoint() }
 
-func (t *Epochs) bars(e *incident.Epochs, names []string) []string {
+func (t *Epochs) bars(e *model.Epochs, names []string) []string {
 	var list []bar
 	var legend []string
 	end := openEnd(e)
@@ -223,7 +223,7 @@ func (t *Epochs) bars(e *incident.Epochs, names []string) []string {
 }
 
 // openEnd returns an offset up to which the last epoch of a bare checkpoint can be drawn.
-func openEnd(e *incident.Epochs) int64 {
+func openEnd(e *model.Epochs) int64 {
 	all := offsetRange{From: math.MaxInt64}
 	for _, c := range e.Copies {
 		for _, r := range c.Ranges {
@@ -240,7 +240,7 @@ const (
 )
 
 // epochTable has one row for each epoch: its offsets in each copy, its leader, and when it began.
-func (t *Epochs) epochTable(p *incident.Partition, e *incident.Epochs, names []string) []string {
+func (t *Epochs) epochTable(p *model.Partition, e *model.Epochs, names []string) []string {
 	order := t.shownEpochs(e)
 	if len(order.epochs) == 0 {
 		return nil
@@ -282,7 +282,7 @@ func (t *Epochs) epochTable(p *incident.Partition, e *incident.Epochs, names []s
 	}
 
 	tab := page.Table{Header: append([]string{">EPOCH"}, names...)}
-	elected, began := map[int32]incident.Election{}, map[int32]int64{}
+	elected, began := map[int32]model.Election{}, map[int32]int64{}
 	for _, x := range e.Elections {
 		elected[x.Epoch] = x
 	}
@@ -323,7 +323,7 @@ type shown struct {
 	hidden int
 }
 
-func (t *Epochs) shownEpochs(e *incident.Epochs) shown {
+func (t *Epochs) shownEpochs(e *model.Epochs) shown {
 	var all []int32
 	for _, x := range e.Elections {
 		all = append(all, x.Epoch)
@@ -341,7 +341,7 @@ func (t *Epochs) shownEpochs(e *incident.Epochs) shown {
 }
 
 // firstWritten returns, for each epoch, the timestamp of its first batch that some copy still has.
-func firstWritten(e *incident.Epochs) map[int32]int64 {
+func firstWritten(e *model.Epochs) map[int32]int64 {
 	out := map[int32]int64{}
 	for i := range e.Copies {
 		for k, ms := range e.Copies[i].Copy.Log.EpochStarted {
@@ -355,7 +355,7 @@ func firstWritten(e *incident.Epochs) map[int32]int64 {
 
 // startsOf returns the start offset that the file records for each epoch in rows. As in Kafka, the first of two entries
 // for an epoch wins.
-func startsOf(c *incident.CopyEpochs, rows map[int32][]string) map[int32]int64 {
+func startsOf(c *model.CopyEpochs, rows map[int32][]string) map[int32]int64 {
 	starts := map[int32]int64{}
 	for _, x := range c.Written {
 		if _, seen := starts[x.Epoch]; !seen && rows[x.Epoch] != nil {
@@ -365,7 +365,7 @@ func startsOf(c *incident.CopyEpochs, rows map[int32][]string) map[int32]int64 {
 	return starts
 }
 
-func electionCells(p *incident.Partition, elected map[int32]incident.Election, k int32, unwritten []int32) []string {
+func electionCells(p *model.Partition, elected map[int32]model.Election, k int32, unwritten []int32) []string {
 	x, known := elected[k]
 	if !known {
 		return []string{"?", "", "not in the metadata"}
@@ -378,7 +378,7 @@ func electionCells(p *incident.Partition, elected map[int32]incident.Election, k
 		remark = "unclean"
 	}
 	if slices.Contains(unwritten, k) {
-		mayHaveHadRecords := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool {
+		mayHaveHadRecords := slices.ContainsFunc(p.Losses, func(l model.Loss) bool {
 			epochs, _ := l.WrittenIn()
 			return slices.Contains(epochs, k)
 		})
@@ -525,7 +525,7 @@ func (t *Epochs) causes() []string {
 }
 
 // isUneven reports whether two live replicas end at different offsets.
-func isUneven(p incident.EpochPair) bool {
-	hasEnd := func(c *incident.Copy) bool { return !c.Requested && len(c.Log.Segments) > 0 }
+func isUneven(p model.EpochPair) bool {
+	hasEnd := func(c *model.Copy) bool { return !c.Requested && len(c.Log.Segments) > 0 }
 	return hasEnd(p.A) && hasEnd(p.B) && p.A.Log.LogEndOffset != p.B.Log.LogEndOffset
 }

@@ -4,23 +4,23 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
 // forkHeadline says where the replicas of a partition have diverged. Of several pairs it takes the one in which a
 // follower drops most, and prefers those with the leader. It is "" if no divergence is proved.
-func forkHeadline(x *incident.Partition, e *incident.Epochs) string {
-	pairs := lists.Filter(e.Pairs, func(p incident.EpochPair) bool { return p.Parted && !p.Unproved })
-	hasLeader := func(p incident.EpochPair) bool { return p.A == x.Ruling.LeaderCopy || p.B == x.Ruling.LeaderCopy }
+func forkHeadline(x *model.Partition, e *model.Epochs) string {
+	pairs := lists.Filter(e.Pairs, func(p model.EpochPair) bool { return p.Parted && !p.Unproved })
+	hasLeader := func(p model.EpochPair) bool { return p.A == x.Ruling.LeaderCopy || p.B == x.Ruling.LeaderCopy }
 	if slices.ContainsFunc(pairs, hasLeader) {
 		pairs = lists.Filter(pairs, hasLeader)
 	}
 	if len(pairs) == 0 {
 		return ""
 	}
-	p := lists.MaxBy(pairs, func(p incident.EpochPair) int64 {
+	p := lists.MaxBy(pairs, func(p model.EpochPair) int64 {
 		if p.Truncates == nil {
 			return 0
 		}
@@ -30,8 +30,8 @@ func forkHeadline(x *incident.Partition, e *incident.Epochs) string {
 }
 
 // truncation says what the follower of a pair would drop, or is "".
-func truncation(p incident.EpochPair) string {
-	sides := [2]*incident.Copy{p.A, p.B}
+func truncation(p model.EpochPair) string {
+	sides := [2]*model.Copy{p.A, p.B}
 	follower := slices.Index(sides[:], p.Truncates)
 	if follower < 0 {
 		return ""
@@ -44,7 +44,7 @@ func truncation(p incident.EpochPair) string {
 }
 
 // whyUnproved says what else may explain that the epochs of a pair differ.
-func whyUnproved(p incident.EpochPair) string {
+func whyUnproved(p model.EpochPair) string {
 	switch {
 	case p.A.IsBareCheckpoint() || p.B.IsBareCheckpoint():
 		return "the checkpoints differ, but without the segments that is no proof"
@@ -55,7 +55,7 @@ func whyUnproved(p incident.EpochPair) string {
 }
 
 // replicaHeadline says which offsets and epochs a copy has, and whether its checkpoint matches.
-func replicaHeadline(c *incident.CopyEpochs) string {
+func replicaHeadline(c *model.CopyEpochs) string {
 	l := c.Copy.Log
 	has := fmt.Sprintf("no records, and its log ends at offset %d", l.LogEndOffset)
 	if l.LogStartOffset < l.LogEndOffset {

@@ -11,14 +11,14 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/page"
 )
 
 // printAll returns the text of the bare command, loss, diff and check for some partitions.
-func printAll(t *testing.T, scope *page.Scope, partitions []*incident.Partition) []string {
+func printAll(t *testing.T, scope *page.Scope, partitions []*model.Partition) []string {
 	t.Helper()
 	paths := &page.Paths{Again: func(verb string, extra ...string) string {
 		return strings.Join(slices.Concat([]string{"kafsck", verb}, extra, []string{"copies"}), " ")
@@ -45,19 +45,19 @@ func adviceOf(index int, step string) string {
 	return []string{step, referral, referral, step}[index]
 }
 
-var brokerOne = incident.BrokerRef{ID: 1, Known: true, Name: "1"}
+var brokerOne = model.BrokerRef{ID: 1, Known: true, Name: "1"}
 
-func healthyPartition(topic string, n int) *incident.Partition {
-	return &incident.Partition{Name: fmt.Sprint(topic, "-", n), Topic: topic, Cluster: &incident.Cluster{}, Ruling: incident.Ruling{Judged: true, Leader: &brokerOne}}
+func healthyPartition(topic string, n int) *model.Partition {
+	return &model.Partition{Name: fmt.Sprint(topic, "-", n), Topic: topic, Cluster: &model.Cluster{}, Ruling: model.Ruling{Judged: true, Leader: &brokerOne}}
 }
 
 func TestManyTopicsGroupsAndEventsFit(t *testing.T) {
-	var partitions []*incident.Partition
+	var partitions []*model.Partition
 	for i := range 4000 {
 		p := healthyPartition(fmt.Sprint("topic", i%800), i/800)
-		p.Losses = []incident.Loss{{
-			From: new(int64(0)), To: new(int64(10)), Records: new(int64(10)), Committed: commitment.Yes, HeldBy: []incident.BrokerRef{brokerOne},
-			Cause: incident.CauseUnclean, Election: &incident.Election{Leader: int32(i % 30)}, Groups: []incident.GroupLoss{{Group: fmt.Sprint("group", i)}},
+		p.Losses = []model.Loss{{
+			From: new(int64(0)), To: new(int64(10)), Records: new(int64(10)), Committed: commitment.Yes, HeldBy: []model.BrokerRef{brokerOne},
+			Cause: model.CauseUnclean, Election: &model.Election{Leader: int32(i % 30)}, Groups: []model.GroupLoss{{Group: fmt.Sprint("group", i)}},
 		}}
 		p.Findings = []finding.Finding{{Code: finding.Code(fmt.Sprint("code-", i%60)), Severity: finding.Severity(i % 4), Count: 1, Summary: "wrong", Next: "repair it"}}
 		p.Errors = []logdir.PathError{{Path: p.Name, Err: io.ErrUnexpectedEOF}}
@@ -81,13 +81,13 @@ func TestManyTopicsGroupsAndEventsFit(t *testing.T) {
 }
 
 func TestHotCopyIsSaidOnce(t *testing.T) {
-	var partitions []*incident.Partition
+	var partitions []*model.Partition
 	for i := range 50 {
 		p := healthyPartition("orders", i)
-		p.Undetermined = []incident.Undetermined{{Broker: brokerOne, From: 5, To: 9}}
+		p.Undetermined = []model.Undetermined{{Broker: brokerOne, From: 5, To: 9}}
 		partitions = append(partitions, p)
 	}
-	for i, text := range printAll(t, &page.Scope{HotCopies: []incident.HotCopy{{Broker: brokerOne, FromMs: 1000, ToMs: 9000, Proved: true}}}, partitions) {
+	for i, text := range printAll(t, &page.Scope{HotCopies: []model.HotCopy{{Broker: brokerOne, FromMs: 1000, ToMs: 9000, Proved: true}}}, partitions) {
 		flat := strings.Join(strings.Fields(text), " ")
 		if !strings.HasPrefix(flat, "UNDETERMINED whether anything is lost in 50 partitions") || strings.Count(flat, adviceOf(i, "from snapshots of their volumes")) != 1 ||
 			strings.Count(strings.ToLower(flat), "records written during the copy were not judged") != 1 {

@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/report/page"
 )
@@ -33,7 +33,7 @@ func (t *Losses) Unserved(list []finding.Finding) { t.verdict().Findings(list) }
 func (t *Losses) Notes(notes []logdir.Note) { t.verdict().Notes(page.EvidenceNotes(notes)) }
 
 // Add adds one partition. Only the text to print is kept.
-func (t *Losses) Add(x *incident.Partition) {
+func (t *Losses) Add(x *model.Partition) {
 	before := len(t.printer.items)
 	t.verdict().Add(x)
 	t.chart.add(x, len(t.printer.items) > before, t.Width, t.ASCII)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -28,7 +28,7 @@ func NewLossCSV(w io.Writer) *LossCSV {
 
 // Add writes a row for each class of loss that a partition has. One that could not be judged gets a row without numbers,
 // because it would otherwise look intact.
-func (t *LossCSV) Add(x *incident.Partition) {
+func (t *LossCSV) Add(x *model.Partition) {
 	write := func(class verdict.Class, cells ...string) {
 		t.write(append([]string{visible.TextCell(visible.Escape(x.Topic)), fmt.Sprint(x.Number), visible.TextCell(x.TopicID), class.String()}, cells...)...)
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -101,7 +101,7 @@ func (d *Document) happened() (text []string) {
 // ledToElection reports whether an unclean election followed a crash. The story of that election begins with the crash.
 func ledToElection(crash *verdict.CrashEvent, events []verdict.Event) bool {
 	return slices.ContainsFunc(events, func(e verdict.Event) bool {
-		return e.Cause == incident.CauseUnclean && (e.ToMs < 0 || crash.FromMs <= e.ToMs)
+		return e.Cause == model.CauseUnclean && (e.ToMs < 0 || crash.FromMs <= e.ToMs)
 	})
 }
 
@@ -113,7 +113,7 @@ func cause(e *verdict.Event) string {
 		return sentence(narrate.EventProse(e))
 	}
 	return "Records went missing in " + words.Partitions(e.Partitions) + ". " +
-		sentence(words.If(e.Cause == incident.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
+		sentence(words.If(e.Cause == model.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
 }
 
 // lostAndKnown describes the new losses, followed by those that the --known files list.
@@ -257,7 +257,7 @@ func (d *Document) recoverableFromInputs() []string {
 		return []string{"Records that an election drops can be exported from a copy that was saved before the election."}
 	case d.others.partitions > 0 || v.Crashes.Open() || v.NotCompared():
 		return []string{"Not known."}
-	case len(v.Remains.Deleted())+len(v.Remains.Topics(incident.RemovedAsStray)) > 0:
+	case len(v.Remains.Deleted())+len(v.Remains.Topics(model.RemovedAsStray)) > 0:
 		return []string{"The records of the deleted or -stray topics, for as long as their files or a copy of them exist."}
 	case v.Known.RestoredPartitions > 0:
 		return []string{words.Count(v.Known.Restored, "record has", "records have") + " been restored.", "Nothing else is known to need recovery."}

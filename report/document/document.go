@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
@@ -25,19 +28,19 @@ type Document struct {
 	// Acks says that the producers' acknowledgements were given.
 	Acks bool
 	// Trace holds the effects of the loss on transactions. It may be nil.
-	Trace *incident.Trace
+	Trace *txns.Trace
 	// Recovery, if set, makes the report a postmortem. The partitions are then those of the first evidence.
 	Recovery *Recovery
 	// SinceMs is the end of the last closed incident, or 0. The report leaves out what happened before.
 	SinceMs int64
 	// Onset is when the incident began, if the report is on its folder.
-	Onset incident.Onset
+	Onset model.Onset
 
-	histories []*incident.History
+	histories []*history.History
 	elections *verdict.Elections
 	others    otherElections
 	topics    verdict.TopicStates
-	crashed   map[incident.Process]bool
+	crashed   map[model.Process]bool
 	later     verdict.Case // see AddLater
 
 	view       view
@@ -78,15 +81,15 @@ const sameVerdict = "Same verdict"
 // Begin reads the elections of the selected partitions.
 func (d *Document) Begin(inc *incident.Incident) {
 	d.prevention = prevention{}
-	d.crashed = map[incident.Process]bool{}
+	d.crashed = map[model.Process]bool{}
 	d.unknowns = map[string][]string{}
 	d.topics.OneBroker = d.Triage.OneBroker
-	d.histories = inc.Histories(incident.HistoryOptions{})
+	d.histories = inc.Histories(history.HistoryOptions{})
 	d.elections = verdict.NewElections(d.histories)
 }
 
 // Add adds a judged partition and keeps only what the report shows.
-func (d *Document) Add(p *incident.Partition) {
+func (d *Document) Add(p *model.Partition) {
 	d.Triage.Add(p)
 	d.elections.Add(p)
 	d.topics.Add(p)
@@ -122,7 +125,7 @@ func (d *Document) Add(p *incident.Partition) {
 }
 
 // AddRecords shows lost records of the partition that was just added. err explains why some are missing.
-func (d *Document) AddRecords(p *incident.Partition, records []Record, err error) {
+func (d *Document) AddRecords(p *model.Partition, records []Record, err error) {
 	name := page.PartitionLabel(d.Triage.Paths, p)
 	for _, r := range records {
 		d.records = append(d.records, texts(name, words.Span(r.Offset, r.Offset+1), words.Period(r.TimeMs, r.TimeMs), r.Key, r.Value))

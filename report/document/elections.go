@@ -3,7 +3,8 @@ package document
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 )
@@ -16,7 +17,7 @@ type otherElections struct {
 	askFor                 []int32        // brokers that are not among the inputs and could settle the undetermined elections
 }
 
-func otherElectionsOf(histories []*incident.History, sinceMs int64) (o otherElections) {
+func otherElectionsOf(histories []*history.History, sinceMs int64) (o otherElections) {
 	var undetermined, harmless verdict.Events
 	o.byTopic = map[string]int{}
 	for _, h := range histories {
@@ -27,19 +28,19 @@ func otherElectionsOf(histories []*incident.History, sinceMs int64) (o otherElec
 			var ask []int32
 			for _, u := range p.Unclean {
 				c := &p.Changes[u.Index]
-				election := &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot}
-				if slices.ContainsFunc(p.Crashes, func(x incident.Crash) bool { return x.Open() && x.Resumed && x.LeaderEpoch == c.LeaderEpoch }) {
+				election := &model.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot}
+				if slices.ContainsFunc(p.Crashes, func(x model.Crash) bool { return x.Open() && x.Resumed && x.LeaderEpoch == c.LeaderEpoch }) {
 					continue // this election only ends a crash that the report already describes
 				}
 				if sinceMs > 0 && c.TimeMs <= sinceMs {
 					continue
 				}
 				switch u.Lost {
-				case incident.LostUnknown:
-					undetermined.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
+				case history.LostUnknown:
+					undetermined.Add(h.Cluster, p.Topic.Name, p.Name, model.CauseUnclean, election)
 					ask = append(append(ask, u.AskFor...), p.Changes[len(p.Changes)-1].Leader)
-				case incident.LostNothing:
-					harmless.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
+				case history.LostNothing:
+					harmless.Add(h.Cluster, p.Topic.Name, p.Name, model.CauseUnclean, election)
 				}
 			}
 			if len(ask) > 0 {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -14,13 +14,13 @@ import (
 )
 
 // AddLater adds a partition of the newest inputs to a report on the first evidence. Only the faults since then count.
-func (d *Document) AddLater(p *incident.Partition) {
+func (d *Document) AddLater(p *model.Partition) {
 	later := *p
 	later.Facts = nil
-	later.Crashes = slices.DeleteFunc(slices.Clone(p.Crashes), func(c incident.Crash) bool {
-		return slices.ContainsFunc(c.Processes, func(x incident.Process) bool { return d.crashed[x] })
+	later.Crashes = slices.DeleteFunc(slices.Clone(p.Crashes), func(c model.Crash) bool {
+		return slices.ContainsFunc(c.Processes, func(x model.Process) bool { return d.crashed[x] })
 	})
-	later.Losses = slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool {
+	later.Losses = slices.DeleteFunc(slices.Clone(p.Losses), func(l model.Loss) bool {
 		if l.Election != nil {
 			return l.Election.TimeMs <= d.endMs()
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -81,7 +81,7 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 	case open > 0 && t.Gone.Partitions >= open && t.Gone.Committed.Ranges == 0: // the "may have lost" sentence already covers this
 	case d.others.byTopic[t.Name] > 0 && !anyLoss:
 		add("%s may have lost records: in %s, %s. The disks that were examined do not show whether anything was lost.",
-			topic, share(d.others.byTopic[t.Name], t.Partitions), plainCauses[incident.CauseUnclean])
+			topic, share(d.others.byTopic[t.Name], t.Partitions), plainCauses[model.CauseUnclean])
 	case open > 0 && anyLoss:
 		add("More records may be lost in %s; the disks that were examined neither show that nor rule it out.", share(open, t.Partitions))
 	case open > 0:
@@ -154,14 +154,14 @@ func lossSentences(t *verdict.TopicState) (text []string) {
 
 // plainCauses describes the causes of a loss for a reader who does not know Kafka's terms.
 var plainCauses = map[string]string{
-	incident.CauseUnclean:       "a broker with an outdated copy of the topic took over",
-	incident.CauseNotReplicated: "another broker took over before it had received these records",
-	incident.CauseLeaderBehind:  "the end of the topic's data is missing on the broker that serves it",
-	incident.CauseMissingRange:  "part of the topic's data is missing on the broker that serves it",
-	incident.CauseRecordLoss:    "the latest value of a key is missing on the broker that serves the topic",
-	incident.CauseDamage:        "the topic's files are damaged on the broker that serves it",
-	incident.CauseLostDisks:     "all brokers that had these records lost their disks",
-	incident.CauseCrash:         "all brokers that had these records crashed before they had written them to disk",
+	model.CauseUnclean:       "a broker with an outdated copy of the topic took over",
+	model.CauseNotReplicated: "another broker took over before it had received these records",
+	model.CauseLeaderBehind:  "the end of the topic's data is missing on the broker that serves it",
+	model.CauseMissingRange:  "part of the topic's data is missing on the broker that serves it",
+	model.CauseRecordLoss:    "the latest value of a key is missing on the broker that serves the topic",
+	model.CauseDamage:        "the topic's files are damaged on the broker that serves it",
+	model.CauseLostDisks:     "all brokers that had these records lost their disks",
+	model.CauseCrash:         "all brokers that had these records crashed before they had written them to disk",
 }
 
 // share formats a count of n partitions out of a topic's total.

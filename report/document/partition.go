@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -27,7 +27,7 @@ type partition struct {
 
 const shownRanges = 20
 
-func newPartition(name string, class verdict.Class, p *incident.Partition) *partition {
+func newPartition(name string, class verdict.Class, p *model.Partition) *partition {
 	out := &partition{Name: name, topic: p.Topic, Class: class, Chart: replicaChart(p), incomplete: verdict.Question{}.Of(p).Status&verdict.Incomplete != 0}
 	_, out.Headline = narrate.PartitionHeadline(p)
 	for _, part := range verdict.Parts(p) {
@@ -54,8 +54,8 @@ func newPartition(name string, class verdict.Class, p *incident.Partition) *part
 }
 
 // replicaChart draws the epochs of each replica around the offsets in question; nil without a log.
-func replicaChart(p *incident.Partition) *chart {
-	copies := lists.Without(p.Copies, func(c *incident.Copy) bool {
+func replicaChart(p *model.Partition) *chart {
+	copies := lists.Without(p.Copies, func(c *model.Copy) bool {
 		return c.Err != nil || c.Log == nil || c.State.IsSetAside()
 	})
 	var whole, focus, forks span
@@ -108,7 +108,7 @@ func replicaChart(p *incident.Partition) *chart {
 }
 
 // replicaLane draws one replica and returns the top of its bar.
-func (c *chart) replicaLane(r *incident.Copy, leader bool) int {
+func (c *chart) replicaLane(r *model.Copy, leader bool) int {
 	title := visible.Escape(r.Broker.Label()) + words.If(leader, " (leader)", "") + words.If(r.State == replica.Live, "", " ("+string(r.State)+")")
 	title += fmt.Sprint(": ends at ", r.Log.LogEndOffset)
 	watermark := r.Log.HighWatermark

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -151,7 +151,7 @@ func (d *Document) history(first *view) (text []string) {
 	byTime := map[int64][]string{}
 	events := slices.Concat(v.Events(), d.later.Events())
 	for _, e := range events {
-		if e.Cause != incident.CauseCrash {
+		if e.Cause != model.CauseCrash {
 			byTime[e.ToMs] = append(byTime[e.ToMs], cause(&e))
 		}
 	}
@@ -350,7 +350,7 @@ func (r *Recovery) cameBack(topic string) int64 {
 func (d *Document) topicNotices() (list []notice) {
 	r := d.Recovery
 	var doubtful, unavailable []string
-	var written incident.Period
+	var written model.Period
 	topics := slices.DeleteFunc(d.topics.List(), func(t *verdict.TopicState) bool { return verdict.IsInternal(t.Name) })
 	slices.SortStableFunc(topics, func(a, b *verdict.TopicState) int {
 		return verdict.Compare(r.GoneByTopic[b.Name], r.GoneByTopic[a.Name])

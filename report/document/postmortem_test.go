@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
@@ -36,12 +36,12 @@ func TestPostmortemAgreesWithTheRestore(t *testing.T) {
 }
 
 func TestAStopForARepairIsNotCalledACrash(t *testing.T) {
-	down := func(broker int32, timeMs int64) []incident.Crash {
-		return []incident.Crash{{Processes: []incident.Process{{Broker: broker, BrokerEpoch: timeMs}}, TimeMs: timeMs, Recorded: true}}
+	down := func(broker int32, timeMs int64) []model.Crash {
+		return []model.Crash{{Processes: []model.Process{{Broker: broker, BrokerEpoch: timeMs}}, TimeMs: timeMs, Recorded: true}}
 	}
 	d := &Document{Recovery: &Recovery{Aftermath: new(verdict.Aftermath), WasStopped: func(broker int32) bool { return broker == 1 }}}
 	d.view.Verdict = new(verdict.Case)
-	cluster := new(incident.Cluster)
+	cluster := new(model.Cluster)
 	d.view.Verdict.Crashes.Add(cluster, "t", "t-0", down(1, 1000))
 	d.later.Crashes.Add(cluster, "t", "t-0", down(1, 2000))
 	d.later.Crashes.Add(cluster, "t", "t-1", down(2, 3000))

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -25,7 +25,7 @@ var startLesson = lesson{4, "A start truncates the records that only a follower 
 type prevention map[lesson][]string
 
 // add finds the settings that allowed the losses of a partition, as they were at that time.
-func (x prevention) add(p *incident.Partition) {
+func (x prevention) add(p *model.Partition) {
 	if verdict.IsInternal(p.Topic) || len(p.Changes) == 0 {
 		return
 	}
@@ -38,7 +38,7 @@ func (x prevention) add(p *incident.Partition) {
 	}
 }
 
-func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
+func lessonsOf(p *model.Partition, l *model.Loss) (list []lesson) {
 	config := p.Config()
 	before := p.Changes // the states up to the loss
 	if e := l.Election; e != nil {
@@ -53,7 +53,7 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 		return append(flushLessons(config.Get("flush.messages"), replicas), keepingLessons(p, l, startLesson)...)
 	case replicas == 1:
 		return []lesson{{0, "With 3 replicas and min.insync.replicas=2, another broker would have had the records.", "the replication factor was 1"}}
-	case l.Cause != incident.CauseUnclean || l.Election == nil:
+	case l.Cause != model.CauseUnclean || l.Election == nil:
 		return nil
 	}
 	if couldReturn(p, l, before) {
@@ -72,13 +72,13 @@ func lessonsOf(p *incident.Partition, l *incident.Loss) (list []lesson) {
 	return list
 }
 
-func isOfCrash(p *incident.Partition, l *incident.Loss) bool {
+func isOfCrash(p *model.Partition, l *model.Loss) bool {
 	switch l.Cause {
-	case incident.CauseCrash:
+	case model.CauseCrash:
 		return true
-	case incident.CauseUnclean, incident.CauseLostDisks:
+	case model.CauseUnclean, model.CauseLostDisks:
 		return false
-	case incident.CauseDamage:
+	case model.CauseDamage:
 		return p.AwaitsStart(l)
 	}
 	return p.AwaitsStart(l) || p.CrashBefore(l) != nil
@@ -98,7 +98,7 @@ func flushLessons(flush clusterstate.Setting, replicas int) []lesson {
 }
 
 // couldReturn reports whether waiting for a broker could have brought back what an election lost.
-func couldReturn(p *incident.Partition, l *incident.Loss, before []clusterstate.Change) bool {
+func couldReturn(p *model.Partition, l *model.Loss, before []clusterstate.Change) bool {
 	for _, c := range slices.Backward(before) {
 		if c.Leader >= 0 {
 			return len(l.HeldBy) > 0 || !slices.Contains(p.Cluster.Dead, c.Leader)
@@ -116,7 +116,7 @@ var stopLesson = lesson{5, "If the former leader had been stopped before the ele
 // keepingLessons says what would have kept a copy of the lost records. atStart applies if a start has truncated them, or
 // may have after an election on brokers that show no sign of kafsck prestart. After a crash, the lack of its files
 // shows nothing, because the nightly run removes those of which nothing was truncated.
-func keepingLessons(p *incident.Partition, l *incident.Loss, atStart lesson) []lesson {
+func keepingLessons(p *model.Partition, l *model.Loss, atStart lesson) []lesson {
 	if len(l.HeldBy) > 0 {
 		return nil
 	}
@@ -140,7 +140,7 @@ func keepingLessons(p *incident.Partition, l *incident.Loss, atStart lesson) []l
 	return nil
 }
 
-func hasPrestartFile(cl *incident.Cluster) bool {
+func hasPrestartFile(cl *model.Cluster) bool {
 	for dir := range cl.AllPartitions() {
 		if len(dir.Prestart) > 0 {
 			return true
@@ -154,7 +154,7 @@ const togetherMs = 3_000
 
 // wasWrittenAlone reports whether a leader without a follower in sync took records that an election lost. The last of
 // several dead brokers is alone in the ISR for a moment too, but it takes nothing. before ends at the election.
-func wasWrittenAlone(l *incident.Loss, before []clusterstate.Change) bool {
+func wasWrittenAlone(l *model.Loss, before []clusterstate.Change) bool {
 	if len(l.HeldBy) > 1 {
 		return false
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -27,7 +28,7 @@ func TestASettingIsNamedOnlyIfItWouldHaveSavedTheRecords(t *testing.T) {
 		{"Waiting does not bring back a dead disk", "create 1,2" + alone + "commit g 9 0\n--dead 1", []string{minISR}},
 		{"More replicas do not survive a power cut", "create 1\nreplica 1 e0:0..5 ; hw 9\n--stopped", []string{"With flush.messages=1"}},
 		{"They do survive damage", "create 1\nreplica 1 e0:0..5 ; hw 5 ; clean ; damage batch=2 field=payload flip=1", []string{"With 3 replicas and min.insync.replicas=2"}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (settings []string) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (settings []string) {
 		lessons := prevention{}
 		lessons.add(p)
 		for _, text := range lessons.paragraphs(0) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
@@ -54,8 +55,8 @@ func (t table) First(n int) table {
 }
 
 // groupRows has one row for each consumer group that had read missing records of a partition.
-func groupRows(name string, p *incident.Partition) (rows [][]cell) {
-	read, effects := map[string][]incident.Loss{}, map[string]string{}
+func groupRows(name string, p *model.Partition) (rows [][]cell) {
+	read, effects := map[string][]model.Loss{}, map[string]string{}
 	for _, l := range p.Losses {
 		if !l.Counts() {
 			continue

@@ -6,7 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
@@ -50,7 +51,7 @@ var brokerEvents = map[kraft.EventKind]string{
 
 // newTimeline draws the period around the losses and crashes. If there are none, it draws the entire period that the
 // metadata cover since sinceMs.
-func newTimeline(h *incident.History, v *verdict.Case, sinceMs int64) (timeline, bool) {
+func newTimeline(h *history.History, v *verdict.Case, sinceMs int64) (timeline, bool) {
 	if h.State == nil {
 		return timeline{}, false
 	}
@@ -149,7 +150,7 @@ type crash struct {
 }
 
 // crashesOf returns the crashes of a cluster's brokers, each at the time at which the controller noticed it.
-func crashesOf(h *incident.History, v *verdict.Case) (list []crash) {
+func crashesOf(h *history.History, v *verdict.Case) (list []crash) {
 	for _, e := range v.Crashes.List() {
 		for _, p := range e.Processes {
 			b := h.State.Brokers[p.Broker]
@@ -170,7 +171,7 @@ func crashesOf(h *incident.History, v *verdict.Case) (list []crash) {
 	return list
 }
 
-func moments(h *incident.History, crashes []crash, c *chart) map[moment]occurrence {
+func moments(h *history.History, crashes []crash, c *chart) map[moment]occurrence {
 	all := map[moment]occurrence{}
 	add := func(offset, timeMs int64, broker int32, what string, partitions int) {
 		if m := (moment{timeMs / 1000, broker, what}); c.shows(timeMs) {
@@ -197,7 +198,7 @@ func moments(h *incident.History, crashes []crash, c *chart) map[moment]occurren
 				continue
 			}
 			before := p.Changes[i-1]
-			unclean := slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return u.Index == i })
+			unclean := slices.ContainsFunc(p.Unclean, func(u history.UncleanElection) bool { return u.Index == i })
 			if unclean || x.Leader >= 0 && x.Leader != before.Leader {
 				add(x.Offset, x.TimeMs, x.Leader, words.If(unclean, electedUnclean, elected), 1)
 			}
@@ -232,11 +233,11 @@ func (c *chart) brokerLane(id int32, events []kraft.BrokerEvent) int {
 }
 
 // countLane draws how many partitions were in a state over time.
-func (c *chart) countLane(title string, h *incident.History, in func(*kraft.Change) bool) {
+func (c *chart) countLane(title string, h *history.History, in func(*kraft.Change) bool) {
 	steps := map[int64]int{c.window.to + 1: 0}
 	for _, p := range h.Partitions {
 		was, changes := false, p.Changes
-		if i := slices.IndexFunc(p.Crashes, func(x incident.Crash) bool { return x.Pending && !x.Recorded }); i >= 0 {
+		if i := slices.IndexFunc(p.Crashes, func(x model.Crash) bool { return x.Pending && !x.Recorded }); i >= 0 {
 			down := *p.Last() // no controller survived to record the loss of the leader
 			down.TimeMs, down.Leader = p.Crashes[i].TimeMs, -1
 			changes = append(slices.Clip(changes), down)

@@ -2,7 +2,7 @@ package dumptext
 
 import (
 	"kafsck/checkpoint"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/dumprecord"
 	"kafsck/internal/logs/indexrows"
 	"kafsck/logdir"
@@ -59,7 +59,7 @@ type DumpFile struct {
 	Size      int64
 	Partition string // such as "orders-0"; empty if unknown or if the file belongs to no partition
 	TopicID   string // empty if unknown
-	Broker    *incident.BrokerRef
+	Broker    *model.BrokerRef
 	Ignored   bool // a broker ignores files with this name
 }
 

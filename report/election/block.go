@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
@@ -14,7 +14,7 @@ import (
 )
 
 // block returns everything about a partition except its name.
-func (t *Leaders) block(x *incident.Partition) []string {
+func (t *Leaders) block(x *model.Partition) []string {
 	l := x.Leadership
 	out := page.Paragraphs(page.Narration(2, narrate.Leadership(x)), candidateTable(l))
 	for i := range l.Candidates {
@@ -25,7 +25,7 @@ func (t *Leaders) block(x *incident.Partition) []string {
 	return out
 }
 
-func candidateTable(l *incident.Leadership) []string {
+func candidateTable(l *model.Leadership) []string {
 	t := page.Table{Header: []string{"CANDIDATE", ">LOG END", ">COMMITTED LOST", ">MAYBE", ">NOT COMMITTED", "FOLLOWERS TRUNCATE", ">FETCH BYTES"}}
 	for i := range l.Candidates {
 		c := &l.Candidates[i]

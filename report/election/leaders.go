@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
@@ -29,7 +29,7 @@ type Leaders struct {
 	// Out is the directory that Files are written to, "" none.
 	Out string
 	// Starts are the predicted starts that the steps are checked against; nil: not checked.
-	Starts *incident.Starts
+	Starts *model.Starts
 
 	parts    []ledPartition
 	quiet    int // partitions in which the choice of leader does not matter
@@ -48,7 +48,7 @@ type Leaders struct {
 	asked      bool
 	versions   []broker.Version
 	repaired   bool
-	hints      []*incident.ReleaseHint
+	hints      []*model.ReleaseHint
 	eras       int // partitions in which an older release would cut elsewhere
 	outdated   int // partitions in which ZooKeeper is older than the logs
 	elections  runbook.Elections
@@ -72,7 +72,7 @@ type ledPartition struct {
 var verdictRank = []verdict.LeaderClass{verdict.LeaderNone, verdict.LeaderUnsafe, verdict.LeaderOpen, verdict.LeaderUnproven, verdict.LeaderSafe}
 
 // Add adds one partition. Only its text and its counts are kept.
-func (t *Leaders) Add(x *incident.Partition) {
+func (t *Leaders) Add(x *model.Partition) {
 	if t.verdicts == nil {
 		t.verdicts, t.lost, t.topics = map[verdict.LeaderClass]int{}, map[verdict.LeaderClass]verdict.Totals{}, map[string]*leaderTopic{}
 	}
@@ -109,12 +109,12 @@ func (t *Leaders) Add(x *incident.Partition) {
 }
 
 // sum adds a partition to the totals and to the election plan.
-func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *ledPartition) {
+func (t *Leaders) sum(x *model.Partition, choice verdict.LeaderChoice, part *ledPartition) {
 	l := x.Leadership
 	t.repaired, t.asked = l.Repaired, true
 	t.versions = lists.AppendNew(t.versions, l.Version)
 	hint := l.Hint
-	if hint != nil && !slices.ContainsFunc(t.hints, func(h *incident.ReleaseHint) bool {
+	if hint != nil && !slices.ContainsFunc(t.hints, func(h *model.ReleaseHint) bool {
 		return h.Why == hint.Why && slices.Equal(h.Brokers, hint.Brokers)
 	}) {
 		t.hints = append(t.hints, hint)
@@ -151,7 +151,7 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 		if choice.Forked {
 			t.forked++
 		}
-		if v == verdict.LeaderUnsafe && len(best.CutShort) == 0 && best.BrokenCount == 0 && incident.Mended(best.Losses) {
+		if v == verdict.LeaderUnsafe && len(best.CutShort) == 0 && best.BrokenCount == 0 && model.Mended(best.Losses) {
 			t.repairable++
 		}
 		if best.RepairFirst {
@@ -163,7 +163,7 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 
 // unremarkable reports whether the choice of leader does not matter: the current leader, or else every replica,
 // loses nothing, and no follower truncates or stays different.
-func unremarkable(l *incident.Leadership, choice verdict.LeaderChoice) bool {
+func unremarkable(l *model.Leadership, choice verdict.LeaderChoice) bool {
 	best := l.Recommended()
 	if best == nil || !l.Safe() || choice.EpochsMatter || l.EraMatters || choice.Holes || choice.Missed {
 		return false
@@ -179,11 +179,11 @@ func unremarkable(l *incident.Leadership, choice verdict.LeaderChoice) bool {
 	return true
 }
 
-func harmless(c *incident.Candidacy) bool {
+func harmless(c *model.Candidacy) bool {
 	if c.CannotLead != "" || !c.Harmless() {
 		return false
 	}
-	return !slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool {
+	return !slices.ContainsFunc(c.Followers, func(f model.FollowerFate) bool {
 		return f.ThrownAway > 0 || len(f.Kept) > 0 || f.Stuck || f.Rebuild || f.Offline != ""
 	})
 }
@@ -311,7 +311,7 @@ func (t *Leaders) table() []string {
 }
 
 // leaderRowOf returns the cells of a partition's row, without its name.
-func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
+func leaderRowOf(x *model.Partition, choice verdict.LeaderChoice) []string {
 	l := x.Leadership
 	now := "nobody"
 	switch {
@@ -345,7 +345,7 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 
 // lostNow returns what is lost if the operator does nothing: under the current leader, or under the worst one that
 // the controller may elect by itself.
-func lostNow(x *incident.Partition) string {
+func lostNow(x *model.Partition) string {
 	l := x.Leadership
 	most, many := int64(-1), 0
 	for c := range lists.Pointers(l.Candidates) {
@@ -366,13 +366,13 @@ func lostNow(x *incident.Partition) string {
 // electNobody stands for the best leader or the election while a missing disk leaves the loss unknown.
 const electNobody = "do not elect yet"
 
-var electionWords = map[incident.ElectionKind]string{"": "not yet", incident.NoElection: "none needed", incident.Automatic: "automatic", incident.Preferred: "preferred", incident.Unclean: "unclean"}
+var electionWords = map[model.ElectionKind]string{"": "not yet", model.NoElection: "none needed", model.Automatic: "automatic", model.Preferred: "preferred", model.Unclean: "unclean"}
 
-func electionWord(l *incident.Leadership) string {
+func electionWord(l *model.Leadership) string {
 	if l.Extend {
 		return "extend first"
 	}
-	if !l.Known && l.Election() == incident.Unclean {
+	if !l.Known && l.Election() == model.Unclean {
 		return "depends on the ISR"
 	}
 	return electionWords[l.Election()]

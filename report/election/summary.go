@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -16,12 +16,12 @@ import (
 type leaderTopic struct {
 	name                   string
 	partitions, leaderless int
-	best                   []incident.BrokerRef
+	best                   []model.BrokerRef
 	now, then              verdict.Count
 	unknown                bool // a missing disk leaves the loss open
 }
 
-func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice) {
+func (t *Leaders) addToTopic(x *model.Partition, choice verdict.LeaderChoice) {
 	sum := t.topics[x.Topic]
 	if sum == nil {
 		sum = &leaderTopic{name: x.Topic}

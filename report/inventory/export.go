@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
@@ -18,7 +18,7 @@ import (
 
 // ExportSkipped is a byte range of a log whose records could not be exported.
 type ExportSkipped struct {
-	Broker           incident.BrokerRef
+	Broker           model.BrokerRef
 	File             string
 	Position, Length int64 // bytes
 	From, To         int64 // offsets [From, To), as far as they are known
@@ -29,7 +29,7 @@ type ExportSkipped struct {
 // ExportedPartition describes what was exported from one partition.
 type ExportedPartition struct {
 	Partition, TopicID string
-	Broker             incident.BrokerRef
+	Broker             model.BrokerRef
 	State              replica.State
 	Dir                string
 	Why                string // why this replica was chosen, as prose
@@ -108,7 +108,7 @@ type OtherGrades struct {
 }
 
 // Add counts one loss.
-func (o *OtherGrades) Add(l *incident.Loss) {
+func (o *OtherGrades) Add(l *model.Loss) {
 	o.Losses++
 	if l.Records == nil {
 		o.AtLeast = true
@@ -119,7 +119,7 @@ func (o *OtherGrades) Add(l *incident.Loss) {
 
 // ExportedAgainst is what --lost found.
 type ExportedAgainst struct {
-	Broker    incident.BrokerRef
+	Broker    model.BrokerRef
 	Dir       string
 	Marks     map[string]int64 // absent, superseded, duplicate
 	Grades    map[commitment.Grade]int64

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate/successor"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/runbook"
@@ -13,7 +13,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/adopt"
 	"kafsck/report/page"
 )
 
@@ -41,7 +41,7 @@ func (e *Export) otherTopicLines() (out []string) {
 // removedTopic is an exported topic whose records Kafka had removed.
 type removedTopic struct {
 	name, id  string
-	why       incident.Removal
+	why       model.Removal
 	nameTaken bool
 	pending   bool
 	old       successor.Old
@@ -49,7 +49,7 @@ type removedTopic struct {
 }
 
 // AddExported records a partition of an export without --lost. why says how Kafka had removed its records, if it had.
-func (e *Export) AddExported(p *incident.Partition, why incident.Removal) {
+func (e *Export) AddExported(p *model.Partition, why model.Removal) {
 	if why == "" {
 		e.served = true
 		return
@@ -69,7 +69,7 @@ func (e *Export) AddExported(p *incident.Partition, why incident.Removal) {
 	old.LooksCompacted = old.LooksCompacted || p.Compacted()
 }
 
-func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
+func newRemovedTopic(p *model.Partition, why model.Removal) removedTopic {
 	t := removedTopic{name: p.Topic, id: p.TopicID, why: why, nameTaken: p.NameTaken || p.Removal == "" && p.Metadata.Topic != nil, pending: p.Cluster.DeletionPending(p.Topic)}
 	t.release, _ = p.Cluster.ReleaseFor(broker.Latest, false)
 	t.old = successor.Old{Topic: p.Metadata.Topic, State: p.Cluster.State}
@@ -78,12 +78,12 @@ func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
 
 // createCommands returns a command for each topic. If there are many topics, similar ones share a command.
 func createCommands(topics []removedTopic) (commands []string) {
-	command := func(t removedTopic, create repair.NewTopic, name string) string {
+	command := func(t removedTopic, create adopt.NewTopic, name string) string {
 		create.Name = name
 		// Each broker's own export prints this step.
 		return runbook.CreateCommand(t.release, create) + words.When(kafkacmd.CreateIfAbsent.In(t.release), " --if-not-exists")
 	}
-	create := make([]repair.NewTopic, len(topics))
+	create := make([]adopt.NewTopic, len(topics))
 	alike := map[string][]string{} // topic names, keyed by their command with the name left out
 	for i, t := range topics {
 		create[i] = t.old.Successor(t.name)
@@ -104,7 +104,7 @@ func createCommands(topics []removedTopic) (commands []string) {
 // CreateSteps returns the steps that create the exported topics again.
 func (e *Export) CreateSteps() steps.List {
 	return runbook.CreateSteps(createCommands(lists.Without(e.removed, func(t removedTopic) bool {
-		return verdict.IsInternal(t.name) || t.why == incident.RemovedByRetention || t.nameTaken
+		return verdict.IsInternal(t.name) || t.why == model.RemovedByRetention || t.nameTaken
 	})))
 }
 
@@ -123,7 +123,7 @@ func (e *Export) removedSteps() steps.List {
 		name := t.name
 		switch {
 		case verdict.IsInternal(name): // kafsck-restore never sends records of internal topics
-		case t.why == incident.RemovedByRetention:
+		case t.why == model.RemovedByRetention:
 			retained.Add(name)
 		case t.nameTaken:
 			taken.Add(name)
@@ -132,7 +132,7 @@ func (e *Export) removedSteps() steps.List {
 			if t.old.Topic == nil {
 				guessed.Add(name)
 			}
-			if t.why == incident.RemovedOrMoved {
+			if t.why == model.RemovedOrMoved {
 				moved.Add(name)
 			}
 			if t.pending {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
@@ -28,7 +28,7 @@ type exportTotals struct {
 }
 
 // LeaveOut records a partition that is not exported.
-func (e *Export) LeaveOut(p *incident.Partition, why string) {
+func (e *Export) LeaveOut(p *model.Partition, why string) {
 	e.Untold = append(e.Untold, p.Name+": "+why)
 	e.totals.leftOut = append(e.totals.leftOut, leftOutPartition{p.Name, p.TopicID, why})
 	e.totals.leftOutTopics.Add(p.Topic)
@@ -38,7 +38,7 @@ func (e *Export) LeaveOut(p *incident.Partition, why string) {
 	}
 }
 
-func awaitsLeader(p *incident.Partition) bool {
+func awaitsLeader(p *model.Partition) bool {
 	return p.Ruling.Judged && p.Ruling.Leader == nil && !verdict.AllLose(p)
 }
 
@@ -57,7 +57,7 @@ func (e *Export) LeftOutLines() []string {
 }
 
 // AddLosses adds the losses of a partition, for comparison with what was written.
-func (e *Export) AddLosses(p *incident.Partition) {
+func (e *Export) AddLosses(p *model.Partition) {
 	e.totals.found.Add(p)
 	if awaitsLeader(p) && len(verdict.Parts(p)) == 0 {
 		e.totals.waiting.Add(p.Topic)

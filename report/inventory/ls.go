@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/lists"
@@ -45,7 +45,7 @@ type listed struct {
 func (t *Listing) Errors(list []logdir.PathError) { t.errors = append(t.errors, list...) }
 
 // Add adds one partition. Only its rows are kept.
-func (t *Listing) Add(x *incident.Partition) {
+func (t *Listing) Add(x *model.Partition) {
 	if t.rows == nil {
 		t.rows = map[string][]listed{}
 	}
@@ -72,7 +72,7 @@ func (t *Listing) Add(x *incident.Partition) {
 
 var listHeader = []string{"PARTITION", "STATE", ">START", ">END", ">HIGH WATERMARK", ">EPOCH", ">SEGMENTS", ">BYTES", "NEWEST RECORD"}
 
-func rowOf(x *incident.Partition, c *incident.Copy) []string {
+func rowOf(x *model.Partition, c *model.Copy) []string {
 	cells := []string{visible.Escape(x.Name), stateCell(c.State), "?", "?", "?", "?", "?", "?", "not read"}
 	if c.Log == nil {
 		return cells
@@ -96,7 +96,7 @@ var asideMeaning = map[string]string{
 	"prestart": "in a file of kafsck prestart",
 }
 
-func asideProse(c *incident.Copy) string {
+func asideProse(c *model.Copy) string {
 	s := fmt.Sprintf("set aside: %s %s, %s", words.Quantity(len(c.Log.Segments), "segment"), asideMeaning[string(c.State)], words.ExactBytes(jsonline.LogBytes(c.Log)))
 	if c.Err == nil && c.Log.LogStartOffset < c.Log.LogEndOffset {
 		s += ", " + words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)

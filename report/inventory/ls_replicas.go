@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -19,7 +19,7 @@ func (t *Listing) comparesReplicas() bool { return t.Width > 0 && t.Paths != nil
 
 var replicaHeader = []string{"BROKER", ">START", ">END", ">HIGH WATERMARK", ">RECOVERY POINT", ">EPOCH", ">SEGMENTS", ">BYTES", "NEWEST RECORD"}
 
-func (t *Listing) replicaTable(x *incident.Partition) []string {
+func (t *Listing) replicaTable(x *model.Partition) []string {
 	const indent = "  "
 	table := page.Table{Header: slices.Clone(replicaHeader)}
 	for _, c := range x.Copies {
@@ -44,8 +44,8 @@ func (t *Listing) replicaTable(x *incident.Partition) []string {
 }
 
 // replicaNotes returns what sets a directory apart from an ordinary replica.
-func replicaNotes(x *incident.Partition, c *incident.Copy) (notes []string) {
-	sharesBroker := slices.ContainsFunc(x.Copies, func(o *incident.Copy) bool { return o.Broker == c.Broker && o.Dir != c.Dir })
+func replicaNotes(x *model.Partition, c *model.Copy) (notes []string) {
+	sharesBroker := slices.ContainsFunc(x.Copies, func(o *model.Copy) bool { return o.Broker == c.Broker && o.Dir != c.Dir })
 	if sharesBroker || c.State != replica.Live || path.Base(c.Dir) != x.Name {
 		notes = append(notes, words.When(c.State != replica.Live, string(c.State)+", ")+"in "+visible.Escape(c.Dir))
 	}

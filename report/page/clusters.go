@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -14,7 +14,7 @@ import (
 )
 
 // ClustersApart returns a headline if the disks belong to several clusters, and nil otherwise.
-func ClustersApart(list []*incident.Cluster) []string {
+func ClustersApart(list []*model.Cluster) []string {
 	if len(list) < 2 {
 		return nil
 	}
@@ -33,7 +33,7 @@ func ClustersApart(list []*incident.Cluster) []string {
 
 // ReleaseHints returns headlines for inputs that point to an older release than the default, when --kafka was
 // not given.
-func ReleaseHints(list []*incident.Cluster) []string {
+func ReleaseHints(list []*model.Cluster) []string {
 	var out Lines
 	for _, cl := range list {
 		switch _, h := cl.ReleaseFor(broker.Latest, false); {
@@ -57,7 +57,7 @@ func ReleaseDoubts(release string, doubts []string) []string {
 }
 
 // ReleaseProse says that the directories do not show their Kafka release, and which release is assumed.
-func ReleaseProse(h *incident.ReleaseHint) string {
+func ReleaseProse(h *model.ReleaseHint) string {
 	return fmt.Sprintf("%s: %s. Assuming Kafka %s; if that is wrong, give the release, such as %s.", Brokers(h.Brokers), h.Why, h.Release, h.Flag)
 }
 

@@ -3,14 +3,15 @@ package page
 import (
 	"cmp"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/epochfile"
+	"kafsck/repair/plan"
 )
 
 // Paths tells the printers how to name inputs and follow-up commands, and how much to show.
@@ -68,7 +69,7 @@ type Paths struct {
 	Accepts func(topic string) bool `json:"-"`
 	// Bundles are the brokers that were given as bundles, and Unsure those that may or may not have been running.
 	Bundles []verdict.BundledBroker
-	Unsure  []incident.BrokerRef
+	Unsure  []model.BrokerRef
 	// WithoutRecords names the brokers whose bundles hold no records.
 	WithoutRecords []string
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
@@ -80,7 +81,7 @@ type Paths struct {
 	// NowMs is the present time, or 0.
 	NowMs int64 `json:"-"`
 	// TryPlan, unless nil, plans the repair of some partitions without writing it. It returns nil if it cannot.
-	TryPlan func(partitions []string) *repair.Plan `json:"-"`
+	TryPlan func(partitions []string) *plan.Plan `json:"-"`
 	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
 	HasEmptyFolder bool
 	// LostFound looks into the lost+found folders of the inputs.
@@ -96,7 +97,7 @@ type Paths struct {
 }
 
 // PartitionLabel names a partition. It adds the topic id or cluster if several partitions have that name.
-func PartitionLabel(p *Paths, x *incident.Partition) string {
+func PartitionLabel(p *Paths, x *model.Partition) string {
 	name := visible.Escape(x.Name)
 	if p.Ambiguous[x.Name] {
 		if p.Mixed != "" && x.Cluster.ID != "" {
@@ -109,13 +110,13 @@ func PartitionLabel(p *Paths, x *incident.Partition) string {
 
 // RepairedFile is the plan for one leader-epoch-checkpoint, and where the new file was written.
 type RepairedFile struct {
-	Plan    *repair.EpochPlan
+	Plan    *epochfile.EpochPlan
 	Label   string // the partition's name, unambiguous
 	Written string // path below Out, "" when nothing was written
 	Typed   string // path of the old file as the user would type it
 }
 
 // RepairedFile makes the entry of one plan for x.
-func (p *Paths) RepairedFile(x *incident.Partition, plan *repair.EpochPlan) RepairedFile {
+func (p *Paths) RepairedFile(x *model.Partition, plan *epochfile.EpochPlan) RepairedFile {
 	return RepairedFile{Plan: plan, Label: PartitionLabel(p, x), Typed: p.Typed(plan.Old.Path)}
 }

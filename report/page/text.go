@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/visible"
@@ -66,7 +66,7 @@ func LabelRows(label string, items []string, limit int, where string) (out []str
 }
 
 // Brokers is narrate.Brokers, escaped.
-func Brokers(refs []incident.BrokerRef) string { return visible.Escape(narrate.Brokers(refs)) }
+func Brokers(refs []model.BrokerRef) string { return visible.Escape(narrate.Brokers(refs)) }
 
 // Narration lays out labelled lines.
 func Narration(indent int, lines narrate.Lines) (out []string) {
@@ -80,7 +80,7 @@ func Narration(indent int, lines narrate.Lines) (out []string) {
 func BrokerIDs(ids []int32) string { return narrate.BrokerIDs(ids) }
 
 // CopyName names a copy by its broker, and adds its state unless it is live.
-func CopyName(c *incident.Copy) string {
+func CopyName(c *model.Copy) string {
 	return visible.Escape(c.Broker.Name) + words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
 }
 

@@ -9,22 +9,22 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
 // actionGroup is one or more actions that differ only in their directory, printed as one block.
 type actionGroup struct {
-	list []*repair.Action
+	list []*plan.Action
 	does string // what each action does; omits file names if there are several
 }
 
 // groupSimilar groups the actions of a plan, in its order.
-func groupSimilar(p *repair.Plan) (out []*actionGroup) {
+func groupSimilar(p *plan.Plan) (out []*actionGroup) {
 	at := map[[5]string]*actionGroup{}
 	for a := range lists.Pointers(p.Actions) {
 		if a.Confirm { // the operator confirms each of these separately
-			out = append(out, &actionGroup{[]*repair.Action{a}, a.Does})
+			out = append(out, &actionGroup{[]*plan.Action{a}, a.Does})
 			continue
 		}
 		does := a.Does
@@ -146,8 +146,8 @@ func (t *RepairPlan) block(g *actionGroup, why string, said cautions) []string {
 }
 
 // warnings returns the first warning of the actions, and names the other directories that have one.
-func warnings(p *repair.Plan) []string {
-	warned := lists.Filter(p.Actions, func(a repair.Action) bool { return a.Warning != "" })
+func warnings(p *plan.Plan) []string {
+	warned := lists.Filter(p.Actions, func(a plan.Action) bool { return a.Warning != "" })
 	if len(warned) == 0 {
 		return nil
 	}
@@ -160,7 +160,7 @@ func warnings(p *repair.Plan) []string {
 }
 
 // where names the directory of an action.
-func (t *RepairPlan) where(a *repair.Action) string {
+func (t *RepairPlan) where(a *plan.Action) string {
 	if name := planRoot(t.Plan, &a.Root); name != "" {
 		return strings.TrimSuffix(name+"/"+a.Dir, "/")
 	}
@@ -168,7 +168,7 @@ func (t *RepairPlan) where(a *repair.Action) string {
 }
 
 // losesProse says which offsets an action drops.
-func losesProse(a *repair.Action) string {
+func losesProse(a *plan.Action) string {
 	if len(a.Loses) == 0 {
 		return "nothing"
 	}
@@ -196,13 +196,13 @@ func losesProse(a *repair.Action) string {
 }
 
 // slowsStart reports whether an action makes the next start read so much more that the operator will notice.
-func slowsStart(a *repair.Action) bool {
+func slowsStart(a *plan.Action) bool {
 	const noticeable = 64 << 20
 	return a.Reads.Bytes+a.Reads.Others-a.Reads.BytesBefore-a.Reads.OthersBefore >= noticeable
 }
 
 // readsProse says how much more data the next start has to read because of an action.
-func readsProse(a *repair.Action) string {
+func readsProse(a *plan.Action) string {
 	r := a.Reads
 	var why words.Phrases
 	switch {
@@ -229,7 +229,7 @@ func readsProse(a *repair.Action) string {
 const maxIDs = 12
 
 // actionIDs names actions: "a1–a18", "a1, a3 and a7".
-func actionIDs(actions []*repair.Action) string {
+func actionIDs(actions []*plan.Action) string {
 	var numbers []int
 	var ids words.Phrases
 	for _, a := range actions {

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
-func planText(t *testing.T, p *repair.Plan) string {
+func planText(t *testing.T, p *plan.Plan) string {
 	t.Helper()
 	var b bytes.Buffer
 	x := &RepairPlan{Plan: p, Paths: &page.Paths{Again: func(verb string, extra ...string) string { return "kafsck " + verb }}, Scope: &page.Scope{}}
@@ -21,21 +21,21 @@ func planText(t *testing.T, p *repair.Plan) string {
 	return b.String()
 }
 
-func rebuilt(n int, ext string) repair.Action {
+func rebuilt(n int, ext string) plan.Action {
 	dir := fmt.Sprintf("t-%d", n)
-	kind := map[string]repair.Kind{".index": repair.RebuildIndex, ".timeindex": repair.RebuildTimeIndex}[ext]
-	return repair.Action{ID: fmt.Sprintf("a%d", n), Kind: kind, Dir: dir, Partition: dir, Undo: "the old file is in lost+found", Why: "1 " + ext + " has its preallocated size",
+	kind := map[string]plan.Kind{".index": plan.RebuildIndex, ".timeindex": plan.RebuildTimeIndex}[ext]
+	return plan.Action{ID: fmt.Sprintf("a%d", n), Kind: kind, Dir: dir, Partition: dir, Undo: "the old file is in lost+found", Why: "1 " + ext + " has its preallocated size",
 		Does: "1 " + ext + " file built anew from its .log: " + dir + "/0" + ext}
 }
 
 // TestPlanBlocks: actions that say the same of different directories are one block, with all ids; what
 // waits for a word is told by itself; and no limit hides a kind.
 func TestPlanBlocks(t *testing.T) {
-	p := &repair.Plan{Roots: []repair.Root{{Name: "broker-1"}}}
+	p := &plan.Plan{Roots: []plan.Root{{Name: "broker-1"}}}
 	for i := range 18 {
 		p.Actions = append(p.Actions, rebuilt(i+1, ".index"))
 	}
-	p.Actions = append(p.Actions, repair.Action{ID: "a19", Kind: repair.RemoveFile, Dir: "t-3", Does: "x goes", Why: "nobody reads it", Undo: "the file is in lost+found"})
+	p.Actions = append(p.Actions, plan.Action{ID: "a19", Kind: plan.RemoveFile, Dir: "t-3", Does: "x goes", Why: "nobody reads it", Undo: "the file is in lost+found"})
 	text := planText(t, p)
 	for _, want := range []string{
 		"\na1–a18  rebuild-index\n    in    broker-1/t-1, broker-1/t-2, broker-1/t-3, broker-1/t-4, broker-1/t-5, broker-1/t-6 and 12 more\n" +
@@ -78,22 +78,22 @@ func TestActionIDs(t *testing.T) {
 		{[]string{"mine", "a7"}, "mine and a7"},
 		{[]string{"a007", "a7"}, "a007 and a7"},
 	} {
-		var list []*repair.Action
+		var list []*plan.Action
 		for _, id := range x.ids {
-			list = append(list, &repair.Action{ID: id})
+			list = append(list, &plan.Action{ID: id})
 		}
 		if got := actionIDs(list); got != x.want {
 			t.Errorf("%v: %s, want %s", x.ids, got, x.want)
 		}
 	}
-	var odd []*repair.Action
+	var odd []*plan.Action
 	for i := range 100 {
-		odd = append(odd, &repair.Action{ID: fmt.Sprint("a", 2*i+1)})
+		odd = append(odd, &plan.Action{ID: fmt.Sprint("a", 2*i+1)})
 	}
 	if got := actionIDs(odd); !strings.HasSuffix(got, "and 88 more") || strings.Count(got, "a") > 20 {
 		t.Error(got)
 	}
-	if !slices.IsSortedFunc(odd, func(a, b *repair.Action) int { return len(a.ID) - len(b.ID) }) {
+	if !slices.IsSortedFunc(odd, func(a, b *plan.Action) int { return len(a.ID) - len(b.ID) }) {
 		t.Error("the list was changed")
 	}
 }

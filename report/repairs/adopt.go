@@ -10,7 +10,8 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/adopt"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
@@ -28,7 +29,7 @@ type Replan struct {
 
 // AdoptionSteps prints what must happen on the cluster before an adoption can be planned.
 type AdoptionSteps struct {
-	*repair.NotReady
+	*adopt.NotReady
 	Replan Replan
 	// Paths builds follow-up commands. It may be nil.
 	Paths *page.Paths
@@ -60,7 +61,7 @@ func (t *AdoptionSteps) Print(w io.Writer) error {
 }
 
 // creationNotes says how the new topics differ from the old ones.
-func creationNotes(topics []repair.NewTopic) []string {
+func creationNotes(topics []adopt.NewTopic) []string {
 	if len(topics) == 0 {
 		return nil
 	}
@@ -117,7 +118,7 @@ func (t *RepairPlan) rows(label string, items []string) []string {
 	return page.LabelRows(label, items, limit, "--full")
 }
 
-func expiryProse(topic string, e *repair.Expiry) string {
+func expiryProse(topic string, e *plan.Expiry) string {
 	if e.Offsets == 0 {
 		return fmt.Sprintf("%s has %s=%s, but nothing shows that the old topic was compacted. The cleaner would keep only the last record of each key.", topic, e.Setting, e.Value)
 	}
@@ -148,9 +149,9 @@ func (t *RepairPlan) adoptionCautions() []string {
 	if n := len(a.Transactions); n > 0 {
 		var ends words.Phrases
 		for _, end := range []struct {
-			by   repair.EndedBy
+			by   plan.EndedBy
 			text string
-		}{{repair.ByPlan, "the plan writes the proved outcome of %d"}, {repair.ByCoordinator, "the coordinator ends %d by itself"}, {repair.ByOperator, "you must abort %d after the start"}} {
+		}{{plan.ByPlan, "the plan writes the proved outcome of %d"}, {plan.ByCoordinator, "the coordinator ends %d by itself"}, {plan.ByOperator, "you must abort %d after the start"}} {
 			if count := len(transactionsEndedBy(a.Transactions, end.by)); count > 0 {
 				ends.Addf(end.text, count)
 			}

@@ -13,13 +13,13 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
 // Applied prints the result of applying a plan.
 type Applied struct {
-	Done *repair.Done
+	Done *plan.Done
 	// Lasted is how long applying the plan took, in words.
 	Lasted string
 	// Patches is the command that writes the same actions as patches. It is a pointer so that Applied stays comparable.
@@ -139,9 +139,9 @@ func (t *Applied) written() []string {
 }
 
 // droppedOffsets returns the ranges that an action has removed as damaged. The start and end of the log do not show them.
-func droppedOffsets(p *repair.Plan, a *repair.Action) (ranges []string) {
+func droppedOffsets(p *plan.Plan, a *plan.Action) (ranges []string) {
 	for _, l := range a.Loses {
-		if a.Kind == repair.Quarantine && !p.StaysOnBroker(a, &l) {
+		if a.Kind == plan.Quarantine && !p.StaysOnBroker(a, &l) {
 			ranges = append(ranges, words.Offsets(l.From, l.To))
 		}
 	}
@@ -158,11 +158,11 @@ func (t *Applied) cautions() []string {
 	for _, id := range t.Done.Carried {
 		carried[id] = true
 	}
-	return cautionsOf(t.Done.Plan, lists.Filter(t.Done.Plan.Actions, func(a repair.Action) bool { return carried[a.ID] }), "repair.json")
+	return cautionsOf(t.Done.Plan, lists.Filter(t.Done.Plan.Actions, func(a plan.Action) bool { return carried[a.ID] }), "repair.json")
 }
 
 // cautionsOf is cautions for some actions of a plan. rest says where to find those that do not fit.
-func cautionsOf(p *repair.Plan, actions []repair.Action, rest string) []string {
+func cautionsOf(p *plan.Plan, actions []plan.Action, rest string) []string {
 	var said words.Phrases
 	earlier := cautions{}
 	for _, a := range actions {
@@ -208,7 +208,7 @@ func (t *Applied) dropped(limit int) []string {
 }
 
 // bytesOf says which bytes of a file were dropped.
-func bytesOf(x *repair.Dropped) string {
+func bytesOf(x *plan.Dropped) string {
 	switch {
 	case x.To == x.From:
 		return "empty"

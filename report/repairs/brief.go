@@ -8,7 +8,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
@@ -101,7 +101,7 @@ func (t *RepairPlan) didLines() (out page.Lines) {
 
 // sideEffects returns what some actions change for the broker and its clients, and their doubts. However many actions
 // there are, no kind of them is left out.
-func sideEffects(actions []repair.Action) (out page.Lines) {
+func sideEffects(actions []plan.Action) (out page.Lines) {
 	type statement struct{ dir, text string }
 	var kinds lists.Groups[string, statement]
 	for a := range lists.Pointers(actions) {
@@ -111,7 +111,7 @@ func sideEffects(actions []repair.Action) (out page.Lines) {
 		if a.Reads != nil && slowsStart(a) {
 			kinds.Add("slow start", statement{a.Dir, readsProse(a)})
 		}
-		var effects lists.Groups[repair.EffectKind, repair.Effect]
+		var effects lists.Groups[plan.EffectKind, plan.Effect]
 		for _, e := range a.Effects {
 			effects.Add(e.Kind, e)
 		}

@@ -11,15 +11,16 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/carve"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
 // Carving prints what salvage --scan found.
 type Carving struct {
-	*repair.Carving
-	Plan *repair.Plan // nil if no plan was made
-	Done *repair.Done // nil if no plan was applied
+	*carve.Carving
+	Plan *plan.Plan // nil if no plan was made
+	Done *plan.Done // nil if no plan was applied
 	// PlanFile is the file that the plan was written to, or "".
 	PlanFile string
 	// WithOut is the command line with --out.
@@ -53,7 +54,7 @@ func (t *Carving) Print(w io.Writer) error {
 
 // epochWarning warns of written logs that may have had earlier segments, or a remote part.
 func (t *Carving) epochWarning() []string {
-	beginsLate := slices.ContainsFunc(t.Logs, func(l repair.CarvedLog) bool { return l.From > 0 })
+	beginsLate := slices.ContainsFunc(t.Logs, func(l carve.CarvedLog) bool { return l.From > 0 })
 	if t.Done == nil || !beginsLate {
 		return nil
 	}
@@ -172,7 +173,7 @@ func (t *Carving) details() (out []string) {
 	return out
 }
 
-func (t *Carving) detail(l *repair.CarvedLog) []string {
+func (t *Carving) detail(l *carve.CarvedLog) []string {
 	var out page.Lines
 	if l.Named != "" {
 		out.Row(2, "identified", l.Named)
@@ -269,7 +270,7 @@ func (t *Carving) places(partition string) (list []string) {
 
 // identifyHint says how to identify the partitions of unnamed logs.
 func (t *Carving) identifyHint() []string {
-	unknown := lists.Without(t.Logs, func(l repair.CarvedLog) bool { return l.Partition != "" })
+	unknown := lists.Without(t.Logs, func(l carve.CarvedLog) bool { return l.Partition != "" })
 	n := len(unknown)
 	if n == 0 {
 		return nil

@@ -5,15 +5,15 @@ import (
 
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
-	"kafsck/replica"
+	"kafsck/repair/plan"
+	"kafsck/replica/transactions"
 )
 
 // cautions has the id of the action with which each kind of caution was printed. Later actions only add their offsets.
 type cautions map[string]string
 
 // first returns the id of the earlier action with a kind of caution, or "" if a is the first.
-func (c cautions) first(kind string, a *repair.Action) string {
+func (c cautions) first(kind string, a *plan.Action) string {
 	id := c[kind]
 	if id == "" {
 		c[kind] = a.ID
@@ -21,7 +21,7 @@ func (c cautions) first(kind string, a *repair.Action) string {
 	return id
 }
 
-func (c cautions) effects(a *repair.Action) []string {
+func (c cautions) effects(a *plan.Action) []string {
 	said := a.EffectsSaid()
 	if len(said) == 0 {
 		return nil
@@ -39,7 +39,7 @@ func (c cautions) effects(a *repair.Action) []string {
 	return said
 }
 
-func (c cautions) committed(a *repair.Action) string {
+func (c cautions) committed(a *plan.Action) string {
 	x := a.Committed
 	if id := c.first(fmt.Sprint("committed", x.HeldBy, x.Uncompared, x.Part), a); id != "" {
 		text := "same as " + id + ", for committed " + words.Offsets(x.From, x.To)
@@ -52,8 +52,8 @@ func (c cautions) committed(a *repair.Action) string {
 }
 
 // transaction describes the changed outcome of a transaction. What to do about a hanging one is said once.
-func (c cautions) transaction(a *repair.Action, t *repair.PlanTxn) string {
-	if t.Now != string(replica.TransactionOpen) {
+func (c cautions) transaction(a *plan.Action, t *plan.PlanTxn) string {
+	if t.Now != string(transactions.Open) {
 		return t.Said()
 	}
 	if id := c.first("hanging "+t.Was, a); id != "" {

@@ -6,11 +6,11 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
@@ -18,7 +18,7 @@ import (
 const examples = 3
 
 // crashRows says what a plan does after a crash of all in-sync replicas, in a few lines for any number of partitions.
-func crashRows(p *repair.Plan) (out page.Lines) {
+func crashRows(p *plan.Plan) (out page.Lines) {
 	after := p.AfterCrash
 	row := func(label, format string, args ...any) {
 		out.Row(2, label, fmt.Sprintf(format, args...))
@@ -36,15 +36,15 @@ func crashRows(p *repair.Plan) (out page.Lines) {
 		row("extended", "%s of %s, with %s (%s) from the longest copies", words.Quantity(replicas, "replica"),
 			words.Partitions(len(partitions)), words.Records(records), words.Bytes(bytes))
 	}
-	if list := transactionsEndedBy(after.Transactions, repair.ByPlan); len(list) > 0 {
-		commits := len(lists.Without(list, func(t repair.CrashTxn) bool { return !t.Committed() }))
+	if list := transactionsEndedBy(after.Transactions, plan.ByPlan); len(list) > 0 {
+		commits := len(lists.Without(list, func(t plan.CrashTxn) bool { return !t.Committed() }))
 		row("markers", "recreated for %s (%s committed). No disk has these markers, but other files prove the outcome",
 			words.Transactions(len(list)), words.Comma(commits))
 	}
-	if list := transactionsEndedBy(after.Transactions, repair.ByCoordinator); len(list) > 0 {
+	if list := transactionsEndedBy(after.Transactions, plan.ByCoordinator); len(list) > 0 {
 		row("open", "%s, which the coordinator still knows and ends by itself", words.Transactions(len(list)))
 	}
-	if list := transactionsEndedBy(after.Transactions, repair.ByOperator); len(list) > 0 {
+	if list := transactionsEndedBy(after.Transactions, plan.ByOperator); len(list) > 0 {
 		row("hanging", "%s, to be ended after the start", words.Transactions(len(list)))
 	}
 	if ids := expiredIDs(after); len(ids) > 0 {
@@ -57,7 +57,7 @@ func crashRows(p *repair.Plan) (out page.Lines) {
 			offsets += m.To - m.From
 		}
 		label := "on no disk"
-		if slices.ContainsFunc(after.Unextended, func(u repair.Unextended) bool { return u.Reason == "absent" }) {
+		if slices.ContainsFunc(after.Unextended, func(u plan.Unextended) bool { return u.Reason == "absent" }) {
 			label = "not here"
 		}
 		row(label, "at least %s at the end of %s, such as %s of %s. Unlike the verdict, this counts markers and internal topics too", words.Quantity(offsets, "committed offset"),
@@ -75,7 +75,7 @@ var unextendedWhy = map[string]string{
 	"disordered": "it needs another repair first, or a start may truncate the other replicas to its length",
 }
 
-func unextendedRows(after *repair.AfterCrash) (out []string) {
+func unextendedRows(after *plan.AfterCrash) (out []string) {
 	type key struct {
 		broker int32
 		reason string
@@ -91,11 +91,11 @@ func unextendedRows(after *repair.AfterCrash) (out []string) {
 	return page.LabelRows("NOT EXTENDED", rows, maxCautions, "--json")
 }
 
-func transactionsEndedBy(open []repair.CrashTxn, by repair.EndedBy) []repair.CrashTxn {
-	return lists.Without(open, func(t repair.CrashTxn) bool { return t.EndedBy != by })
+func transactionsEndedBy(open []plan.CrashTxn, by plan.EndedBy) []plan.CrashTxn {
+	return lists.Without(open, func(t plan.CrashTxn) bool { return t.EndedBy != by })
 }
 
-func expiredIDs(after *repair.AfterCrash) (ids []string) {
+func expiredIDs(after *plan.AfterCrash) (ids []string) {
 	for _, s := range after.StaleIDs {
 		if s.Expired {
 			ids = append(ids, s.TransactionalID)
@@ -127,8 +127,8 @@ func (t *RepairPlan) crashSummary() []string {
 
 // repairsHotCopy reports whether the plan changes a root that was copied from a running broker.
 func (t *RepairPlan) repairsHotCopy() bool {
-	return slices.ContainsFunc(t.Plan.Actions, func(a repair.Action) bool {
+	return slices.ContainsFunc(t.Plan.Actions, func(a plan.Action) bool {
 		id := t.Plan.Roots[a.Root].Broker
-		return slices.ContainsFunc(t.Scope.HotCopies, func(h incident.HotCopy) bool { return id == nil || *id == h.Broker.ID })
+		return slices.ContainsFunc(t.Scope.HotCopies, func(h model.HotCopy) bool { return id == nil || *id == h.Broker.ID })
 	})
 }

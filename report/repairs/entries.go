@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 const epochsName = "leader-epoch-checkpoint"
@@ -37,14 +37,14 @@ func entriesOf(name string, text []byte) (entries []entry) {
 	return entries
 }
 
-func checkpointEdits(a *repair.Action) []repair.Edit {
-	return lists.Filter(a.Edits, func(e repair.Edit) bool {
-		return e.Op == repair.Write && e.Text != nil && strings.HasSuffix(e.File, "-checkpoint")
+func checkpointEdits(a *plan.Action) []plan.Edit {
+	return lists.Filter(a.Edits, func(e plan.Edit) bool {
+		return e.Op == plan.Write && e.Text != nil && strings.HasSuffix(e.File, "-checkpoint")
 	})
 }
 
 // newCheckpoints returns each checkpoint that an action writes, with all its entries.
-func newCheckpoints(a *repair.Action) (files []string) {
+func newCheckpoints(a *plan.Action) (files []string) {
 	for _, e := range checkpointEdits(a) {
 		name := path.Base(e.File)
 		files = append(files, name+": "+cmp.Or(words.Join(entriesOf(name, []byte(*e.Text)), " "), "no entries"))
@@ -53,7 +53,7 @@ func newCheckpoints(a *repair.Action) (files []string) {
 }
 
 // changedEntries puts each old entry that an action changes beside its new one. A file without readable entries has none.
-func (t *RepairPlan) changedEntries(a *repair.Action) (changes []string) {
+func (t *RepairPlan) changedEntries(a *plan.Action) (changes []string) {
 	for _, e := range checkpointEdits(a) {
 		name := path.Base(e.File)
 		old := entriesOf(name, t.oldText(a, name))
@@ -92,7 +92,7 @@ func (t *RepairPlan) changedEntries(a *repair.Action) (changes []string) {
 }
 
 // oldText returns the checkpoint that an action replaces, or nil.
-func (t *RepairPlan) oldText(a *repair.Action, name string) []byte {
+func (t *RepairPlan) oldText(a *plan.Action, name string) []byte {
 	if t.Case == nil {
 		return nil
 	}

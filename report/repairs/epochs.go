@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/epochfile"
 	"kafsck/report/page"
 )
 
@@ -80,7 +80,7 @@ func (t *RepairedEpochs) verdict(written int) []string {
 	return page.Wrap("WRONG  ", fmt.Sprintf("%s of %s; %s written to %s", words.Comma(changed), total, words.Quantity(written, "regenerated file"), out))
 }
 
-func wrong(p *repair.EpochPlan) string {
+func wrong(p *epochfile.EpochPlan) string {
 	switch {
 	case p.Old.Absent:
 		return "is missing"
@@ -115,7 +115,7 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 		out.Add("                (no entries)")
 	}
 	out.Add(rows.Lines(strings.Repeat(" ", 2+page.LabelWidth))...)
-	others := lists.Without(p.Refused, func(r repair.RefusedEntry) bool { return r.Source == repair.File })
+	others := lists.Without(p.Refused, func(r epochfile.RefusedEntry) bool { return r.Source == epochfile.File })
 	for i, r := range others {
 		if i == maxRefused {
 			say("", fmt.Sprintf("… and %d more, all in --json", len(others)-i))
@@ -135,7 +135,7 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 	return out
 }
 
-func refusedProse(r *repair.RefusedEntry) string {
+func refusedProse(r *epochfile.RefusedEntry) string {
 	from := "batch headers"
 	if r.Broker != nil {
 		from = "broker " + r.Broker.Name
@@ -143,7 +143,7 @@ func refusedProse(r *repair.RefusedEntry) string {
 	return fmt.Sprintf("entry \"%d %d\" from %s: %s", r.Epoch, r.StartOffset, from, r.Why)
 }
 
-func oldFile(p *repair.EpochPlan) string {
+func oldFile(p *epochfile.EpochPlan) string {
 	o := &p.Old
 	switch {
 	case o.Absent && len(p.Entries) == 0:
@@ -177,14 +177,14 @@ func (t *RepairedEpochs) unchangedLine(f *page.RepairedFile) string {
 	if p.Old.Absent {
 		line = t.title(f) + ": no file, and none is needed: no batch records an epoch"
 	}
-	odd := lists.Without(p.Refused, func(r repair.RefusedEntry) bool { return r.EmptyTail })
+	odd := lists.Without(p.Refused, func(r epochfile.RefusedEntry) bool { return r.EmptyTail })
 	if n := len(odd); n > 0 {
 		r := &odd[0]
 		from := "its file"
 		switch {
 		case r.Broker != nil:
 			from = "broker " + r.Broker.Name
-		case r.Source == repair.Headers:
+		case r.Source == epochfile.Headers:
 			from = "a batch header"
 		}
 		line += fmt.Sprintf("; ignored the entry \"%d %d\" from %s", r.Epoch, r.StartOffset, from)

@@ -1,7 +1,7 @@
 package repairs
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -10,4 +10,4 @@ import (
 type PlanForks struct{ list []verdict.Fork }
 
 // Add adds the lowest fork of each copy of a partition.
-func (f *PlanForks) Add(p *incident.Partition) { f.list = append(f.list, verdict.Forks(p)...) }
+func (f *PlanForks) Add(p *model.Partition) { f.list = append(f.list, verdict.Forks(p)...) }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/testing/scenario"
 )
@@ -24,7 +25,7 @@ func TestProvedAndPossibleLossesAreNamedApart(t *testing.T) {
 			possibly + "4 records that may have been committed, at offsets 3–6 of t-0."},
 		{"A proved loss does not make a possible one certain", gap + "hw 4",
 			lost + "1 committed record, at offset 3 of t-0. " + possibly + "3 records that may have been committed, at offsets 4–6 of t-0."},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{}, func(p *model.Partition) string {
 		var cost planverdict.RepairCost
 		cost.Add(p)
 		return strings.Join(strings.Fields(strings.Join(alreadyLost(&cost), " ")), " ")

@@ -8,7 +8,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
@@ -17,11 +17,11 @@ const maxLeft = 6
 
 // notRepaired is the section about the findings that the plan leaves, if there are any. Each advice is printed once. Unless
 // all is set, the first finding of each code stands for the others.
-func notRepaired(p *repair.Plan, all bool) []string {
+func notRepaired(p *plan.Plan, all bool) []string {
 	if len(p.Left) == 0 {
 		return nil
 	}
-	var byCode lists.Groups[string, repair.Left]
+	var byCode lists.Groups[string, plan.Left]
 	codes := map[string]bool{}
 	for _, l := range p.Left {
 		if l.Code == string(finding.AckedRecordsOnlyOn) && p.Saved != "" {
@@ -44,8 +44,8 @@ func notRepaired(p *repair.Plan, all bool) []string {
 }
 
 // leftLines describes the findings of one code.
-func leftLines(p *repair.Plan, list []repair.Left, all bool) (out page.Lines) {
-	say := func(l repair.Left, where string) {
+func leftLines(p *plan.Plan, list []plan.Left, all bool) (out page.Lines) {
+	say := func(l plan.Left, where string) {
 		out.Wrap("  ", l.Code+words.When(where != "", " ("+visible.Escape(where)+")")+": "+l.Why+".")
 	}
 	var places, advice []string
@@ -68,7 +68,7 @@ func leftLines(p *repair.Plan, list []repair.Left, all bool) (out page.Lines) {
 }
 
 // placeOf names the file of a finding, or its partition if that file is about all partitions.
-func placeOf(p *repair.Plan, l repair.Left) string {
+func placeOf(p *plan.Plan, l plan.Left) string {
 	place := l.File
 	if !strings.Contains(place, l.Partition) {
 		place = l.Partition

@@ -10,23 +10,23 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
 // unrebuilt describes the missing parts of the metadata, except for the ACLs, which are reported first.
-var unrebuilt = map[repair.Unrebuilt]string{
-	repair.NoCredentials:    "SCRAM users, delegation tokens and passwords in dynamic settings",
-	repair.NoQuotas:         "quotas",
-	repair.NoTopicSettings:  "the former settings of the topics under \"chosen\"",
-	repair.NoBrokerSettings: "dynamic settings of brokers and groups",
-	repair.NoLaterChanges:   "any change to settings or ACLs after the older metadata",
+var unrebuilt = map[plan.Unrebuilt]string{
+	plan.NoCredentials:    "SCRAM users, delegation tokens and passwords in dynamic settings",
+	plan.NoQuotas:         "quotas",
+	plan.NoTopicSettings:  "the former settings of the topics under \"chosen\"",
+	plan.NoBrokerSettings: "dynamic settings of brokers and groups",
+	plan.NoLaterChanges:   "any change to settings or ACLs after the older metadata",
 }
 
 // aclWarning comes before everything else, because a cluster without its ACLs may be open to everyone.
-func aclWarning(r *repair.Rebuilt) []string {
+func aclWarning(r *plan.Rebuilt) []string {
 	switch {
-	case slices.Contains(r.NotRebuilt, repair.NoACLs):
+	case slices.Contains(r.NotRebuilt, plan.NoACLs):
 		return page.Wrap("WARNING ", "ACLs cannot be rebuilt. If the cluster had any, it will start without them: with allow.everyone.if.no.acl.found=true everyone may do everything, "+
 			"and otherwise only super.users may do anything. Keep clients out until you have created the ACLs again.")
 	case len(r.ACLs) > 0:
@@ -94,7 +94,7 @@ func (t *RepairPlan) rebuilding() (body page.Lines) {
 	return body
 }
 
-func controllerNames(r *repair.Rebuilt) string {
+func controllerNames(r *plan.Rebuilt) string {
 	var ids []int32
 	for _, c := range r.Controllers {
 		ids = append(ids, c.ID)
@@ -104,7 +104,7 @@ func controllerNames(r *repair.Rebuilt) string {
 
 // truncatedPhrase says what diverged replicas lose when they start. Followers often lose the same records, so each
 // partition counts with its largest loss. Records below the leader's log start are not counted.
-func truncatedPhrase(r *repair.Rebuilt) string {
+func truncatedPhrase(r *plan.Rebuilt) string {
 	most, internal := map[string]int64{}, map[string]bool{}
 	for _, s := range r.Truncated {
 		if name := fmt.Sprintf("%s-%d", s.Topic, s.Partition); clusterstate.InternalTopicSettings(s.Topic) != nil {
@@ -136,7 +136,7 @@ func (t *RepairPlan) settingRows() (out page.Lines) {
 	for _, topic := range r.Topics {
 		for _, old := range topic.Adjusted {
 			now := "is left out"
-			if i := slices.IndexFunc(topic.Settings, func(s repair.Setting) bool { return s.Name == old.Name }); i >= 0 {
+			if i := slices.IndexFunc(topic.Settings, func(s plan.Setting) bool { return s.Name == old.Name }); i >= 0 {
 				now = "is raised to " + topic.Settings[i].Value
 			}
 			adjusted.Addf("%s=%s of %s %s, because Kafka %s or a later release refuses it", old.Name, old.Value, topic.Name, now, t.Plan.Kafka)

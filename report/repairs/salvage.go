@@ -13,15 +13,15 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/report/page"
 )
 
 // Salvage prints what a salvage would do, or did.
 type Salvage struct {
-	Plan  *repair.Plan
-	Done  *repair.Done // nil if the plan was not applied
+	Plan  *plan.Plan
+	Done  *plan.Done // nil if the plan was not applied
 	Paths *page.Paths
 	Scope *page.Scope
 	File  string // the file that the plan was written to, or ""
@@ -39,7 +39,7 @@ const (
 // Print writes the headline, each partition or a table by topic, what is left out, and the next command.
 func (t *Salvage) Print(w io.Writer) error {
 	head := append(t.verdict(), page.HotCopyLines(t.Scope, "Gaps at the ends of these logs may be caused by the copying itself. Salvage a copy of stopped brokers instead.")...)
-	list := slices.SortedStableFunc(slices.Values(t.Plan.Salvaged.Partitions), func(a, b repair.SalvagedPartition) int { return troubles(&b) - troubles(&a) })
+	list := slices.SortedStableFunc(slices.Values(t.Plan.Salvaged.Partitions), func(a, b plan.SalvagedPartition) int { return troubles(&b) - troubles(&a) })
 	var body []string
 	for i := range list {
 		body = page.Paragraphs(body, t.partition(&list[i]))
@@ -61,13 +61,13 @@ func (t *Salvage) Print(w io.Writer) error {
 
 func (t *Salvage) all() string { return words.If(t.Done != nil, "gaps.json", "--json") }
 
-func troubles(p *repair.SalvagedPartition) int {
+func troubles(p *plan.SalvagedPartition) int {
 	switch {
 	case p.Root < 0:
 		return 3
 	case len(p.Gaps) > 0:
 		return 2
-	case p.Other != nil, p.Unproven != nil, slices.ContainsFunc(p.Copies, func(c repair.SalvagedOf) bool { return c.Damaged > 0 }):
+	case p.Other != nil, p.Unproven != nil, slices.ContainsFunc(p.Copies, func(c plan.SalvagedOf) bool { return c.Damaged > 0 }):
 		return 1
 	}
 	return 0
@@ -123,11 +123,11 @@ func (t *Salvage) verdict() []string {
 		head += "; a broker would " + words.If(t.Done.Complete(), "load ", "fail to load ") + words.Few(at, 4) + words.If(t.Done.Complete(), " without truncating", " (see below)")
 	}
 	var rows narrate.Lines
-	rows.Add("left out", excludedProse(s, "diverging from the chosen log", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other }))
-	rows.Add("left out", excludedProse(s, "not proved to belong to the chosen log", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven }))
+	rows.Add("left out", excludedProse(s, "diverging from the chosen log", func(p *plan.SalvagedPartition) *plan.Apart { return p.Other }))
+	rows.Add("left out", excludedProse(s, "not proved to belong to the chosen log", func(p *plan.SalvagedPartition) *plan.Apart { return p.Unproven }))
 	rows.Add("left out", conflictsProse(s))
 	rows.Add("caution", changedOutcomesProse(s))
-	if slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Revives }) {
+	if slices.ContainsFunc(s.Partitions, func(p plan.SalvagedPartition) bool { return p.Revives }) {
 		rows.Add("caution", "deleted keys may come back")
 	}
 	if s.OffLine() && t.Lost.Partitions > 0 {
@@ -138,14 +138,14 @@ func (t *Salvage) verdict() []string {
 
 // unread reports whether a copy could not be read.
 func (t *Salvage) unread() bool {
-	return slices.ContainsFunc(t.Plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool {
-		return slices.ContainsFunc(p.Copies, func(c repair.SalvagedOf) bool { return c.Error != "" })
+	return slices.ContainsFunc(t.Plan.Salvaged.Partitions, func(p plan.SalvagedPartition) bool {
+		return slices.ContainsFunc(p.Copies, func(c plan.SalvagedOf) bool { return c.Error != "" })
 	})
 }
 
 // excludedProse counts one kind of intact batches that are not in the result.
-func excludedProse(s *repair.Salvaged, what string, of func(*repair.SalvagedPartition) *repair.Apart) string {
-	var all repair.Apart
+func excludedProse(s *plan.Salvaged, what string, of func(*plan.SalvagedPartition) *plan.Apart) string {
+	var all plan.Apart
 	n := 0
 	for i := range s.Partitions {
 		if a := of(&s.Partitions[i]); a != nil {
@@ -169,11 +169,11 @@ func excludedProse(s *repair.Salvaged, what string, of func(*repair.SalvagedPart
 
 // contradicted reports whether intact batches were left out of the result because other batches contradict them.
 func (t *Salvage) contradicted() bool {
-	return slices.ContainsFunc(t.Plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Contradicted != nil })
+	return slices.ContainsFunc(t.Plan.Salvaged.Partitions, func(p plan.SalvagedPartition) bool { return p.Contradicted != nil })
 }
 
 // conflictsProse counts the intact batches that were left out for conflicting offsets.
-func conflictsProse(s *repair.Salvaged) string {
+func conflictsProse(s *plan.Salvaged) string {
 	var batches, records int64
 	at := ""
 	n := 0
@@ -197,7 +197,7 @@ func conflictsProse(s *repair.Salvaged) string {
 	return words.Batches(batches) + " with conflicting offsets (" + words.Records(records) + at + ")"
 }
 
-func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
+func (t *Salvage) partition(p *plan.SalvagedPartition) []string {
 	name := visible.Escape(p.Partition)
 	if p.Root < 0 {
 		out := page.Lines{name + "  nothing: " + visible.Escape(p.Why)}
@@ -242,7 +242,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 }
 
 // copies says what each copy contributes to the result.
-func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
+func (t *Salvage) copies(p *plan.SalvagedPartition) []string {
 	var rows words.Phrases
 	for i := range p.Copies {
 		if c := &p.Copies[i]; i == p.Line || c.Taken != 0 || c.KeptBytes != 0 || c.Error != "" || len(p.Copies) <= 2 {
@@ -252,7 +252,7 @@ func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
 	return page.LabelRows("from", rows, maxCopies, t.all())
 }
 
-func (t *Salvage) copy(c *repair.SalvagedOf) string {
+func (t *Salvage) copy(c *plan.SalvagedOf) string {
 	who := narrate.ReplicaName(c.Broker, replica.State(c.State))
 	if c.Error != "" {
 		return who + ": could not be read, so it was not used: " + c.Error
@@ -271,7 +271,7 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 		}
 		parts = append(parts, s)
 	}
-	for what, a := range map[string]*repair.Apart{"diverging from the chosen log": c.Other, "not proved to belong to the chosen log": c.Unproven} {
+	for what, a := range map[string]*plan.Apart{"diverging from the chosen log": c.Other, "not proved to belong to the chosen log": c.Unproven} {
 		if a != nil {
 			parts = append(parts, fmt.Sprintf("%s %s (%s)", words.Comma(a.Batches), what, words.Offsets(a.From, a.To)))
 		}
@@ -285,20 +285,20 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 }
 
 // gapReasons explains each cause of a gap.
-var gapReasons = map[repair.GapWhy]string{
-	repair.GapDamaged:  "no copy has them intact",
-	repair.GapMissing:  "in no copy",
-	repair.GapUnproven: "the batches found there are not proved to belong to this log",
-	repair.GapTail:     "no copy reaches these offsets",
+var gapReasons = map[plan.GapWhy]string{
+	plan.GapDamaged:  "no copy has them intact",
+	plan.GapMissing:  "in no copy",
+	plan.GapUnproven: "the batches found there are not proved to belong to this log",
+	plan.GapTail:     "no copy reaches these offsets",
 }
 
 // gapContents describes what a copy holds in a gap.
-var gapContents = map[repair.GapHas]string{
-	repair.HasDamage: "damaged", repair.HasNothing: "missing", repair.HasOther: "diverged", repair.HasUnproven: "unproven",
-	repair.HasNotYet: "log starts later", repair.HasEnded: "log ends earlier", repair.HasUnread: "could not be read",
+var gapContents = map[plan.GapHas]string{
+	plan.HasDamage: "damaged", plan.HasNothing: "missing", plan.HasOther: "diverged", plan.HasUnproven: "unproven",
+	plan.HasNotYet: "log starts later", plan.HasEnded: "log ends earlier", plan.HasUnread: "could not be read",
 }
 
-func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
+func (t *Salvage) gap(p *plan.SalvagedPartition, g *plan.Gap) string {
 	s := words.Offsets(g.From, g.To)
 	before := g.Before
 	after := g.After
@@ -313,10 +313,10 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 		s += fmt.Sprintf(" before epoch %d", *after)
 	}
 	s += ": " + gapReasons[g.Why]
-	by := map[repair.GapHas][]string{}
-	var kinds []repair.GapHas
+	by := map[plan.GapHas][]string{}
+	var kinds []plan.GapHas
 	for i, h := range g.Has {
-		if c := &p.Copies[i]; c.State == "live" || h != repair.HasNotYet && h != repair.HasEnded && h != repair.HasNothing {
+		if c := &p.Copies[i]; c.State == "live" || h != plan.HasNotYet && h != plan.HasEnded && h != plan.HasNothing {
 			who := visible.Escape(c.Broker)
 			if c.State != "live" {
 				who += " " + c.State
@@ -331,18 +331,18 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	for _, h := range kinds {
 		parts.Add(words.Named("broker", by[h], len(by[h])) + ": " + gapContents[h])
 	}
-	if len(parts) > 0 && (g.Why != repair.GapTail || len(kinds) > 1) {
+	if len(parts) > 0 && (g.Why != plan.GapTail || len(kinds) > 1) {
 		s += " (" + strings.Join(parts, "; ") + ")"
 	}
 	return s
 }
 
 // changedOutcomesProse counts the transactions whose outcome differs from that in the copies.
-func changedOutcomesProse(s *repair.Salvaged) string {
+func changedOutcomesProse(s *plan.Salvaged) string {
 	n, may := 0, ""
 	for _, p := range s.Partitions {
 		n += p.TransactionCount
-		if p.TransactionCount > len(p.Transactions) || slices.ContainsFunc(p.Transactions, repair.PlanTxn.Unsure) {
+		if p.TransactionCount > len(p.Transactions) || slices.ContainsFunc(p.Transactions, plan.PlanTxn.Unsure) {
 			may = "may "
 		}
 	}
@@ -353,7 +353,7 @@ func changedOutcomesProse(s *repair.Salvaged) string {
 }
 
 // transactionRows lists the transactions that lost their marker or changed their outcome.
-func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
+func (t *Salvage) transactionRows(p *plan.SalvagedPartition) []string {
 	var out page.Lines
 	if p.OpenCount > 0 && len(p.Open) > 0 {
 		byGap := 0
@@ -388,10 +388,10 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 // kept says what is in lost+found.
 func (t *Salvage) kept() []string {
 	pieces, size := 0, int64(0)
-	var byReason lists.Groups[string, repair.Edit]
+	var byReason lists.Groups[string, plan.Edit]
 	for action := range lists.Pointers(t.Plan.Actions) {
 		for _, e := range action.Edits {
-			if e.Op != repair.Keep {
+			if e.Op != plan.Keep {
 				continue
 			}
 			pieces++

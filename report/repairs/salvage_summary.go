@@ -8,7 +8,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
@@ -20,7 +20,7 @@ type salvagedTopic struct {
 }
 
 // salvagedTopics adds up partitions by topic. The topics that lack the most come first.
-func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
+func salvagedTopics(partitions []plan.SalvagedPartition) []*salvagedTopic {
 	topics := map[string]*salvagedTopic{}
 	for _, p := range partitions {
 		name := parse.Topic(p.Partition)
@@ -37,7 +37,7 @@ func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
 		for _, g := range p.Gaps {
 			topic.missingOffsets = verdict.Sum(topic.missingOffsets, g.To-g.From)
 		}
-		for _, apart := range []*repair.Apart{p.Other, p.Unproven} {
+		for _, apart := range []*plan.Apart{p.Other, p.Unproven} {
 			if apart != nil {
 				topic.leftOutBatches += apart.Batches
 			}
@@ -52,7 +52,7 @@ func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
 }
 
 // salvageByTopic replaces the details of many partitions.
-func salvageByTopic(partitions []repair.SalvagedPartition) []string {
+func salvageByTopic(partitions []plan.SalvagedPartition) []string {
 	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">BATCHES", ">GAPS", ">OFFSETS MISSING", ">BATCHES LEFT OUT", ""}}
 	for _, topic := range salvagedTopics(partitions) {
 		remark := words.When(topic.empty > 0, "no intact batch in "+words.Partitions(topic.empty))

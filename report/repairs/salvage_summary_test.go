@@ -4,14 +4,14 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestSalvagedTopicsPutTheWorstFirst(t *testing.T) {
-	got := salvagedTopics([]repair.SalvagedPartition{
+	got := salvagedTopics([]plan.SalvagedPartition{
 		{Partition: "intact-0", Batches: 9},
-		{Partition: "my-orders-0", Batches: 5, Gaps: []repair.Gap{{From: 10, To: 30}}},
-		{Partition: "my-orders-1", Batches: 2, Other: &repair.Apart{Batches: 3}, Unproven: &repair.Apart{Batches: 1}},
+		{Partition: "my-orders-0", Batches: 5, Gaps: []plan.Gap{{From: 10, To: 30}}},
+		{Partition: "my-orders-1", Batches: 2, Other: &plan.Apart{Batches: 3}, Unproven: &plan.Apart{Batches: 1}},
 		{Partition: "gone-0", Root: -1},
 	})
 	want := []salvagedTopic{

@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/report/page"
 )
 
@@ -69,24 +69,24 @@ func (t *RepairPlan) summary() (out page.Lines) {
 }
 
 // groupActions groups the actions by a key, those with the most to confirm first.
-func (t *RepairPlan) groupActions(key func(*repair.Action) string) [][]*repair.Action {
-	groups := map[string][]*repair.Action{}
+func (t *RepairPlan) groupActions(key func(*plan.Action) string) [][]*plan.Action {
+	groups := map[string][]*plan.Action{}
 	for a := range lists.Pointers(t.Plan.Actions) {
 		lists.AppendAt(groups, key(a), a)
 	}
-	return slices.SortedFunc(maps.Values(groups), func(a, b []*repair.Action) int {
+	return slices.SortedFunc(maps.Values(groups), func(a, b []*plan.Action) int {
 		return cmp.Or(cmp.Compare(unconfirmed(b), unconfirmed(a)), cmp.Compare(len(b), len(a)), cmp.Compare(key(a[0]), key(b[0])))
 	})
 }
 
-func actionTopic(a *repair.Action) string {
+func actionTopic(a *plan.Action) string {
 	if dash := strings.LastIndexByte(a.Partition, '-'); dash > 0 {
 		return a.Partition[:dash]
 	}
 	return "(log directory)"
 }
 
-func unconfirmed(actions []*repair.Action) (n int) {
+func unconfirmed(actions []*plan.Action) (n int) {
 	for _, a := range actions {
 		if !a.Carried() {
 			n++
@@ -95,4 +95,4 @@ func unconfirmed(actions []*repair.Action) (n int) {
 	return n
 }
 
-func actionKind(a *repair.Action) string { return string(a.Kind) }
+func actionKind(a *plan.Action) string { return string(a.Kind) }

@@ -12,7 +12,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
@@ -26,13 +27,13 @@ import (
 type Catchups struct {
 	Paths    *page.Paths
 	Scope    *page.Scope
-	Plan     *incident.CatchupPlan
-	InForce  []incident.ThrottleInForce
+	Plan     *predict.CatchupPlan
+	InForce  []predict.ThrottleInForce
 	Follower *int32 // the broker of --follower, or nil
 	Version  broker.Version
 	// Assumed is set if --kafka was not given.
 	Assumed  bool
-	Clusters []*incident.Cluster
+	Clusters []*model.Cluster
 	All      bool
 	// Reported is what kafsck loss reports for the same partitions.
 	Reported verdict.Totals
@@ -54,7 +55,7 @@ func (t *Catchups) Print(w io.Writer) error {
 	if t.Assumed {
 		out.Verbatim(page.ReleaseHints(t.Clusters)...)
 	}
-	extend := slices.ContainsFunc(t.Plan.Followers, func(f incident.TimedCatchup) bool { return f.Extend })
+	extend := slices.ContainsFunc(t.Plan.Followers, func(f predict.TimedCatchup) bool { return f.Extend })
 	if extend {
 		extendFirst(&out)
 	}
@@ -93,12 +94,12 @@ func (t *Catchups) showsAll() bool { return t.All || page.ShowsAll(t.Paths) }
 
 // drops reports whether any follower discards records that its leader lacks.
 func (t *Catchups) drops() bool {
-	return slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return narrate.LostCounts(b.Lost) != "" })
+	return slices.ContainsFunc(t.Plan.Brokers, func(b predict.BrokerCatchup) bool { return narrate.LostCounts(b.Lost) != "" })
 }
 
 // verdict returns the headlines: one for each broker that has to fetch or truncate.
 func (t *Catchups) verdict() (out narrate.Blocks) {
-	var synced []incident.BrokerRef
+	var synced []model.BrokerRef
 	for b := range lists.Pointers(t.Plan.Brokers) {
 		if verdict.CaughtUp(b) {
 			if !b.Moves {
@@ -133,14 +134,14 @@ func (t *Catchups) verdict() (out narrate.Blocks) {
 }
 
 // lossHeadline reports the records that a broker discards and its leaders lack.
-func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) {
+func (t *Catchups) lossHeadline(out *narrate.Blocks, b *predict.BrokerCatchup) {
 	what := narrate.LostCounts(b.Lost)
 	if what == "" {
 		return
 	}
 	counts := b.Lost[commitment.Yes]+b.Lost[commitment.Unknown] > 0
 	var where, internal words.Phrases
-	var leaders []incident.BrokerRef
+	var leaders []model.BrokerRef
 	guess := false
 	for _, f := range t.replicasOf(b) {
 		lost := f.Lost
@@ -170,7 +171,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 		words.When(counts, ". They have to be saved first"))
 }
 
-func (t *Catchups) label(b *incident.BrokerCatchup) string {
+func (t *Catchups) label(b *predict.BrokerCatchup) string {
 	switch {
 	case b.Moves && b.Never == 0:
 		return "MOVE      "
@@ -187,7 +188,7 @@ func (t *Catchups) label(b *incident.BrokerCatchup) string {
 }
 
 // describeWork says how much a broker has to fetch, how long that takes, and how much disk it needs.
-func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
+func (t *Catchups) describeWork(b *predict.BrokerCatchup) string {
 	var parts words.Phrases
 	who := "broker " + b.Follower.Name
 	if b.Moves {
@@ -229,7 +230,7 @@ func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
 }
 
 // rates says which throttles limit a broker.
-func (t *Catchups) rates(b *incident.BrokerCatchup) string {
+func (t *Catchups) rates(b *predict.BrokerCatchup) string {
 	var parts words.Phrases
 	if b.Rate > 0 {
 		parts.Add(rateText(b.Rate))
@@ -248,7 +249,7 @@ func (t *Catchups) rates(b *incident.BrokerCatchup) string {
 }
 
 // requiredRate says how high a throttle has to be for a broker to catch up at all.
-func (t *Catchups) requiredRate(b *incident.BrokerCatchup) string {
+func (t *Catchups) requiredRate(b *predict.BrokerCatchup) string {
 	if len(b.Needs) == 0 {
 		return "new writes use up the entire throttle"
 	}
@@ -263,7 +264,7 @@ func (t *Catchups) requiredRate(b *incident.BrokerCatchup) string {
 	return s
 }
 
-func throttleName(n *incident.Need) string {
+func throttleName(n *predict.Need) string {
 	switch n.Side {
 	case "leader":
 		return "the throttle of leader " + n.Broker.Name
@@ -274,7 +275,7 @@ func throttleName(n *incident.Need) string {
 }
 
 // broker describes one broker: a table of its partitions, its disk use, and what it truncates.
-func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
+func (t *Catchups) broker(out *narrate.Blocks, b *predict.BrokerCatchup) {
 	title := "broker " + b.Follower.Name
 	if b.Moves {
 		title += ", -future copies"
@@ -284,23 +285,23 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	}
 	out.Gap()
 	out.Text(0, "%s", title)
-	rows := slices.DeleteFunc(t.replicasOf(b), func(f *incident.TimedCatchup) bool { return f.Way == broker.InSync && !f.Truncates() && !t.All })
+	rows := slices.DeleteFunc(t.replicasOf(b), func(f *predict.TimedCatchup) bool { return f.Way == broker.InSync && !f.Truncates() && !t.All })
 	tab := narrate.Table{Header: []string{"PARTITION", ">LEADER", ">LOG END", ">TRUNCATE TO", "THEN", ">FETCH FROM", ">TO FETCH", ">DROPPED", ">TIME"},
 		Limit: terminal.Limit(maxCatchupRows, t.showsAll()), More: fmt.Sprintf("… the %d largest; %%s more with --full or --json", maxCatchupRows)}
 	folded := len(rows) > maxCatchupRows && !t.showsAll()
 	if folded {
-		lists.SortStableBy(rows, func(f *incident.TimedCatchup) int64 { return -f.FetchBytes })
+		lists.SortStableBy(rows, func(f *predict.TimedCatchup) int64 { return -f.FetchBytes })
 	}
 	notes := 0
 	for _, f := range rows {
 		cut := words.If(f.Truncates(), fmt.Sprint(f.TruncateTo), "-")
 		leader := f.Leader.Name + words.When(f.Guess, "?")
 		end := fmt.Sprint(f.LogEnd)
-		if f.State == incident.FollowerEmpty || f.State == incident.FollowerAbsent {
+		if f.State == model.FollowerEmpty || f.State == model.FollowerAbsent {
 			end = "-"
 		}
 		tab.Add(f.Partition, leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), words.Bytes(f.FetchBytes), words.Bytes(f.ThrownAway()), timeText(f.Seconds))
-		if (f.Why != "" || f.State == incident.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.showsAll()) {
+		if (f.Why != "" || f.State == model.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.showsAll()) {
 			notes++
 			lists.LastOrNil(tab.Rows).Notes = []string{t.explainReplica(f)}
 		}
@@ -333,7 +334,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	t.guesses(out, b)
 }
 
-func wayText(f *incident.TimedCatchup) string {
+func wayText(f *predict.TimedCatchup) string {
 	switch f.Way {
 	case broker.InSync:
 		if f.Truncates() {
@@ -349,12 +350,12 @@ func wayText(f *incident.TimedCatchup) string {
 }
 
 // explainReplica explains why a replica is rebuilt or stuck, and what its own start truncates.
-func (t *Catchups) explainReplica(f *incident.TimedCatchup) string {
+func (t *Catchups) explainReplica(f *predict.TimedCatchup) string {
 	s := f.Why
 	switch f.State {
-	case incident.FollowerEmpty:
+	case model.FollowerEmpty:
 		s = "the broker has no replica of this partition yet"
-	case incident.FollowerAbsent:
+	case model.FollowerAbsent:
 		s = fmt.Sprintf("the leader's log starts at %d", f.FetchFrom)
 	}
 	if f.EmptyDeleted >= 0 {
@@ -367,7 +368,7 @@ func (t *Catchups) explainReplica(f *incident.TimedCatchup) string {
 }
 
 // guesses says for how many partitions the leader is a guess, with one example.
-func (t *Catchups) guesses(out *narrate.Blocks, b *incident.BrokerCatchup) {
+func (t *Catchups) guesses(out *narrate.Blocks, b *predict.BrokerCatchup) {
 	n, why := 0, ""
 	for _, f := range t.replicasOf(b) {
 		if f.Guess && f.Way != broker.InSync {
@@ -433,9 +434,9 @@ func timeText(seconds float64) string {
 }
 
 // replicasOf returns the replicas that b sums up.
-func (t *Catchups) replicasOf(b *incident.BrokerCatchup) (list []*incident.TimedCatchup) {
+func (t *Catchups) replicasOf(b *predict.BrokerCatchup) (list []*predict.TimedCatchup) {
 	for f := range lists.Pointers(t.Plan.Followers) {
-		if f.Follower == b.Follower && (f.State == incident.FollowerFuture) == b.Moves {
+		if f.Follower == b.Follower && (f.State == model.FollowerFuture) == b.Moves {
 			list = append(list, f)
 		}
 	}

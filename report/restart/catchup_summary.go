@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -81,7 +81,7 @@ func (t *Catchups) summary(topics catchupTopics) (out narrate.Blocks) {
 	out.Gap()
 	out.Table(0, table)
 	out.Gap()
-	var absent []incident.BrokerRef
+	var absent []model.BrokerRef
 	for b := range lists.Pointers(t.Plan.Brokers) {
 		if b.Absent {
 			absent = verdict.Union(absent, b.Follower)

@@ -6,19 +6,20 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/throttle"
 )
 
-func follower(topic string, number int32, id int32, way broker.Way, fetch int64) (f incident.TimedCatchup) {
+func follower(topic string, number int32, id int32, way broker.Way, fetch int64) (f predict.TimedCatchup) {
 	f.Topic, f.Number, f.Partition = topic, number, fmt.Sprint(topic, "-", number)
-	f.Follower, f.Leader = incident.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}, incident.BrokerRef{ID: 9, Known: true, Name: "9"}
+	f.Follower, f.Leader = model.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}, model.BrokerRef{ID: 9, Known: true, Name: "9"}
 	f.Way, f.FetchBytes = way, fetch
 	return f
 }
 
 func TestCatchupByTopic(t *testing.T) {
-	catchups := Catchups{Plan: &incident.CatchupPlan{Followers: []incident.TimedCatchup{
+	catchups := Catchups{Plan: &predict.CatchupPlan{Followers: []predict.TimedCatchup{
 		follower("orders", 0, 1, broker.CatchUp, 100), follower("orders", 0, 2, broker.Rebuild, 300), follower("orders", 1, 1, broker.CatchUp, 50),
 		follower("audit", 0, 1, broker.Stuck, 0), follower("quiet", 0, 1, broker.InSync, 0),
 	}}}
@@ -31,7 +32,7 @@ func TestCatchupByTopic(t *testing.T) {
 
 // Before Kafka 3.9 a default rate has no effect, so each broker needs its own.
 func TestThrottleRatesByRelease(t *testing.T) {
-	plan := &incident.CatchupPlan{Rates: incident.Rates{Throttle: 1000, LeaderThrottle: 2000}, Followers: []incident.TimedCatchup{follower("orders", 0, 1, broker.CatchUp, 100)}}
+	plan := &predict.CatchupPlan{Rates: predict.Rates{Throttle: 1000, LeaderThrottle: 2000}, Followers: []predict.TimedCatchup{follower("orders", 0, 1, broker.CatchUp, 100)}}
 	for release, want := range map[string][]string{"4.3": {"orders", ""}, "3.7": {"orders", "9", "1"}} {
 		version, err := broker.ParseVersion(release)
 		if err != nil {

@@ -1,7 +1,6 @@
 package restart
 
 import (
-	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -41,7 +40,7 @@ func (t *Starts) expiresByDefault(out *narrate.Blocks) {
 	}
 }
 
-func limitOf(s incident.Setting) string {
+func limitOf(s clusterstate.Setting) string {
 	if s.Name == clusterstate.RetentionBytes {
 		return words.Bytes(s.Int())
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -13,7 +13,7 @@ import (
 )
 
 // harmlessWork describes the harmless actions of a start in one directory, in a few words.
-func harmlessWork(ps *incident.PartitionStart) string {
+func harmlessWork(ps *model.PartitionStart) string {
 	var work verdict.StartWork
 	work.Add(ps)
 	var parts words.Phrases
@@ -45,19 +45,19 @@ func savedProse(f *verdict.DoomedFile) string {
 		parts.Add(words.Offsets(g.From, g.To))
 	}
 	grade := ""
-	if slices.ContainsFunc(f.Records, func(g incident.GoneRecords) bool { return g.Committed == "yes" }) {
+	if slices.ContainsFunc(f.Records, func(g model.GoneRecords) bool { return g.Committed == "yes" }) {
 		grade = ", committed"
 	}
 	return words.List(narrate.FewRanges(parts)) + grade
 }
 
 // zerosProse describes a truncation that removes only zeros.
-func zerosProse(c *incident.CutTotals) string {
+func zerosProse(c *model.CutTotals) string {
 	return words.ExactBytes(c.Zeros) + " of zeros " + words.Plural(c.Zeros, "is", "are") + " truncated, but no record is lost"
 }
 
 // cutProse says how many records and bytes a start truncates.
-func cutProse(c *incident.CutTotals) string {
+func cutProse(c *model.CutTotals) string {
 	rest := c.Bytes - c.Zeros - c.Torn
 	switch {
 	case c.Records > 0 && c.Damaged > 0:
@@ -88,6 +88,6 @@ func doomedNouns(list []verdict.DoomedFile) (one, many string) {
 }
 
 // possiblyCommitted returns the records that were committed or may have been.
-func possiblyCommitted(list []incident.GoneRecords) []incident.GoneRecords {
-	return lists.Without(list, func(g incident.GoneRecords) bool { return !g.Counts() })
+func possiblyCommitted(list []model.GoneRecords) []model.GoneRecords {
+	return lists.Without(list, func(g model.GoneRecords) bool { return !g.Counts() })
 }

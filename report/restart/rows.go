@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
@@ -42,12 +42,12 @@ var startHeader = []string{"PARTITION", "OUTCOME", ">START", ">END", ">RECOVERY 
 
 // rowName names the partition. It adds the directory if the broker has two directories of the partition in the
 // same state. That happens with two disks, or because Kafka reads p-12 and p-012 as the same name.
-func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) string {
+func (t *Starts) rowName(x *model.Partition, ps *model.PartitionStart) string {
 	name := page.PartitionLabel(t.Paths, x)
 	if st := ps.Partition.State; st != logdir.Live {
 		name += " (" + st.String() + ")"
 	}
-	if slices.ContainsFunc(x.Starts, func(o *incident.PartitionStart) bool {
+	if slices.ContainsFunc(x.Starts, func(o *model.PartitionStart) bool {
 		return o != ps && o.Start == ps.Start && o.Partition.State == ps.Partition.State
 	}) {
 		name += " in " + ps.Partition.Dir
@@ -56,7 +56,7 @@ func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) str
 }
 
 // row returns the row of a partition directory. matters is false if the start changes nothing of value there.
-func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row partitionRow, matters bool) {
+func (t *Starts) row(x *model.Partition, ps *model.PartitionStart) (row partitionRow, matters bool) {
 	name := t.rowName(x, ps)
 	if ps.Loaded == nil {
 		return partitionRow{rank: rankUnread, cells: []string{name, "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + fmt.Sprint(ps.Err)}}, true
@@ -135,7 +135,7 @@ func (t *Starts) table(rows []partitionRow) narrate.Table {
 
 // actions describes the actions of a start. The result value lists the actions that remove records, and rest
 // lists the harmless ones.
-func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
+func (t *Starts) actions(ps *model.PartitionStart) (value, rest []string) {
 	for _, x := range ps.Actions {
 		if verdict.ActionMatters(ps, x) {
 			value = append(value, narrate.StartAction(ps, x))

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -23,7 +23,7 @@ type startTopic struct {
 	example  string // its first affected partition
 }
 
-func (t *Starts) tallyPartition(x *incident.Partition) {
+func (t *Starts) tallyPartition(x *model.Partition) {
 	effects := t.tally.Add(x)
 	if effects == 0 {
 		return
@@ -59,7 +59,7 @@ func (t *Starts) affected() (n int, example string) {
 
 // summary states each effect once, for all brokers.
 func (t *Starts) summary() (out narrate.Blocks) {
-	var harmed, safe []incident.BrokerRef
+	var harmed, safe []model.BrokerRef
 	tally := &t.tally
 	for _, e := range tally.Effects.Each() {
 		t.effect(&out, e)
@@ -92,12 +92,12 @@ func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
 		where += ", " + words.Records(t.tally.StrayRecords)
 	}
 	meaning := e.Meaning()
-	if i := slices.IndexFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.Blocked }); e == verdict.StartBlocked && i >= 0 {
+	if i := slices.IndexFunc(t.Brokers, func(b *model.BrokerStart) bool { return b.Blocked }); e == verdict.StartBlocked && i >= 0 {
 		meaning = verdict.BlockedReason(t.Brokers[i])
 	}
 	out.Headline(e.Word(), "%s: %s", where, meaning)
 	if e == verdict.StartFails || e == verdict.StartMayFail {
-		failing := slices.DeleteFunc(verdict.FailingStarts(&incident.Starts{Brokers: t.Brokers}), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
+		failing := slices.DeleteFunc(verdict.FailingStarts(&model.Starts{Brokers: t.Brokers}), func(b *model.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
 		for _, b := range lists.Head(failing, page.FewPartitions) {
 			out.Text(page.BodyIndent, "%s", verdict.StartFault(b)+words.Prefixed(". ", b.Advice))
 		}

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
@@ -24,8 +25,8 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 	plan := t.Plan
 	for f := range lists.Pointers(plan.Followers) {
 		if f.FetchBytes > 0 {
-			moves = moves || f.State == incident.FollowerFuture
-			follows = follows || f.State != incident.FollowerFuture
+			moves = moves || f.State == model.FollowerFuture
+			follows = follows || f.State != model.FollowerFuture
 		}
 	}
 	if !follows && !moves {
@@ -100,16 +101,16 @@ const shortCatchup = 10
 
 // short reports whether all brokers catch up within shortCatchup.
 func (t *Catchups) short() bool {
-	return !slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return !(b.Seconds <= shortCatchup) })
+	return !slices.ContainsFunc(t.Plan.Brokers, func(b predict.BrokerCatchup) bool { return !(b.Seconds <= shortCatchup) })
 }
 
 // limited reports whether a throttle that is already set limits some broker.
 func (t *Catchups) limited() bool {
-	return slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return b.InForce })
+	return slices.ContainsFunc(t.Plan.Brokers, func(b predict.BrokerCatchup) bool { return b.InForce })
 }
 
 // raisedProse lists the rates that were raised because they were too low.
-func raisedProse(was, is *incident.Rates) string {
+func raisedProse(was, is *predict.Rates) string {
 	var parts words.Phrases
 	for _, x := range []struct {
 		name    string

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -25,7 +25,7 @@ type safeStart struct {
 // verdicts returns the headlines of all brokers. Brokers whose start is safe share one headline.
 // isHeldBack is set if the steps have work to do before any start.
 func (t *Starts) verdicts(isHeldBack bool) (out narrate.Blocks) {
-	var fine lists.Groups[safeStart, incident.BrokerRef]
+	var fine lists.Groups[safeStart, model.BrokerRef]
 	for _, b := range t.Brokers {
 		lines, ok := t.verdict(b)
 		out = append(out, lines...)
@@ -87,7 +87,7 @@ func (t *Starts) conditions() (out []string) {
 
 // nodes lists the names of nodes after the given noun, such as "controller 1" or "controllers 1 and
 // 2". Each name appears once.
-func nodes(noun string, refs []incident.BrokerRef) string {
+func nodes(noun string, refs []model.BrokerRef) string {
 	var names []string
 	for _, b := range refs {
 		names = lists.AppendNew(names, b.Name)
@@ -95,12 +95,12 @@ func nodes(noun string, refs []incident.BrokerRef) string {
 	return words.Named(noun, names, len(names))
 }
 
-func (t *Starts) who(b *incident.BrokerStart) string {
+func (t *Starts) who(b *model.BrokerStart) string {
 	return words.If(b.Cluster.IsDedicatedController(b.Started.Broker), "controller ", "broker ") + b.Broker.Name
 }
 
 // verdict returns the headlines of one broker. If its start is safe, there are none, and ok describes the start.
-func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeStart) {
+func (t *Starts) verdict(b *model.BrokerStart) (out narrate.Blocks, ok safeStart) {
 	sum, who := t.total(b), t.who(b)
 	say := out.Headline
 	if b.MetadataLoss != "" {
@@ -189,7 +189,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 }
 
 // failedReads returns the read errors in a broker's log directories, except those inside a partition directory.
-func (t *Starts) failedReads(b *incident.BrokerStart) (out []logdir.PathError) {
+func (t *Starts) failedReads(b *model.BrokerStart) (out []logdir.PathError) {
 	for _, e := range t.Errors {
 		inPartition := false
 		of := false
@@ -209,8 +209,8 @@ func (t *Starts) failedReads(b *incident.BrokerStart) (out []logdir.PathError) {
 }
 
 // alone reports whether no other broker of the cluster is among the inputs.
-func (t *Starts) alone(b *incident.BrokerStart) bool {
-	return !slices.ContainsFunc(t.Brokers, func(o *incident.BrokerStart) bool { return o != b && o.Cluster == b.Cluster })
+func (t *Starts) alone(b *model.BrokerStart) bool {
+	return !slices.ContainsFunc(t.Brokers, func(o *model.BrokerStart) bool { return o != b && o.Cluster == b.Cluster })
 }
 
 // warnOfTruncation warns that a broker truncates lost records as soon as it follows its leader.
@@ -263,7 +263,7 @@ func listFiles(out *narrate.Blocks, files []verdict.DoomedFile) {
 	out.List(items, maxStartActions, "… and %s more")
 }
 
-func truncatedMetadataLog(b *incident.BrokerStart) *broker.StartedPartition {
+func truncatedMetadataLog(b *model.BrokerStart) *broker.StartedPartition {
 	for _, d := range b.Dirs {
 		if d.Metadata != nil && d.Metadata.Loaded != nil && verdict.LoadCuts(d.Metadata) {
 			return d.Metadata

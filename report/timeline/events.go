@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -21,37 +22,37 @@ type uncleanElection struct {
 }
 
 // uncleanElections returns the unclean elections of a cluster.
-func uncleanElections(h *incident.History) (list []uncleanElection) {
+func uncleanElections(h *history.History) (list []uncleanElection) {
 	for _, isSameLeader := range []bool{false, true} {
 		var events verdict.Events
-		offsets := map[incident.Election]int64{}
+		offsets := map[model.Election]int64{}
 		for _, p := range h.Partitions {
-			for _, u := range lists.Filter(p.Unclean, func(u incident.UncleanElection) bool { return u.SameLeader == isSameLeader }) {
+			for _, u := range lists.Filter(p.Unclean, func(u history.UncleanElection) bool { return u.SameLeader == isSameLeader }) {
 				c := &p.Changes[u.Index]
-				election := incident.Election{Leader: c.Leader, TimeMs: c.TimeMs}
-				events.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, &election)
+				election := model.Election{Leader: c.Leader, TimeMs: c.TimeMs}
+				events.Add(h.Cluster, p.Topic.Name, p.Name, model.CauseUnclean, &election)
 				if first, seen := offsets[election]; !seen || c.Offset < first {
 					offsets[election] = c.Offset
 				}
 			}
 		}
 		for _, e := range events.List() {
-			list = append(list, uncleanElection{e, offsets[incident.Election{Leader: e.Leader, TimeMs: e.FromMs}], isSameLeader})
+			list = append(list, uncleanElection{e, offsets[model.Election{Leader: e.Leader, TimeMs: e.FromMs}], isSameLeader})
 		}
 	}
 	return list
 }
 
 // clusterChanges returns the changes to topics, settings, brokers and controllers, with adjacent gaps joined.
-func clusterChanges(h *incident.History) (list []incident.MetadataEvent) {
+func clusterChanges(h *history.History) (list []history.MetadataEvent) {
 	for _, e := range h.Events {
 		// A snapshot restates the state and is no event. Directory changes are noise: every broker start reports one.
-		if e.FromSnapshot || e.Kind == incident.BrokerDirsChanged {
+		if e.FromSnapshot || e.Kind == history.BrokerDirsChanged {
 			continue
 		}
 		last := len(list) - 1
-		followsGap := last >= 0 && list[last].Kind == incident.MetadataGap && list[last].To == e.Offset
-		if followsGap && e.Kind == incident.MetadataGap {
+		followsGap := last >= 0 && list[last].Kind == history.MetadataGap && list[last].To == e.Offset
+		if followsGap && e.Kind == history.MetadataGap {
 			list[last].To = e.To
 		} else {
 			list = append(list, e)
@@ -66,7 +67,7 @@ type eventRow struct {
 }
 
 // events lists the changes to the cluster and its unclean elections. Only without a limit does it show every record.
-func (t *History) events(h *incident.History) []string {
+func (t *History) events(h *history.History) []string {
 	if t.Limit > 0 {
 		return t.story(h)
 	}

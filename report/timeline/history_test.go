@@ -4,16 +4,17 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/report/page"
 )
 
 func TestAdjoiningMetadataGapsAreOneEvent(t *testing.T) {
-	var h incident.History
+	var h history.History
 	for _, gap := range [][2]int64{{10, 20}, {20, 30}, {40, 50}} {
-		h.Events = append(h.Events, incident.MetadataEvent{Kind: incident.MetadataGap, Offset: gap[0], To: gap[1], TimeMs: -1})
+		h.Events = append(h.Events, history.MetadataEvent{Kind: history.MetadataGap, Offset: gap[0], To: gap[1], TimeMs: -1})
 	}
 	if got := strings.Join(new(History).events(&h), "\n"); !strings.Contains(got, "10–29") || !strings.Contains(got, "40–49") {
 		t.Error(got)
@@ -22,9 +23,9 @@ func TestAdjoiningMetadataGapsAreOneEvent(t *testing.T) {
 
 func TestRecoveringHasOneVerdict(t *testing.T) {
 	for word, replicas := range map[string][]int32{"OK": {1}, "UNCLEAN": {1, 2}} {
-		p := &incident.PartitionHistory{Topic: &kraft.Topic{}, Changes: make([]kraft.Change, 1), RecoveringBefore: true, Ahead: -1}
+		p := &history.PartitionHistory{Topic: &kraft.Topic{}, Changes: make([]kraft.Change, 1), RecoveringBefore: true, Ahead: -1}
 		p.Changes[0].Members = &kraft.Members{Replicas: replicas}
-		h := &History{Paths: &page.Paths{}, Scope: &page.Scope{}, Histories: []*incident.History{{Cluster: &incident.Cluster{}, State: &clusterstate.State{}, Partitions: []*incident.PartitionHistory{p}}}}
+		h := &History{Paths: &page.Paths{}, Scope: &page.Scope{}, Histories: []*history.History{{Cluster: &model.Cluster{}, State: &clusterstate.State{}, Partitions: []*history.PartitionHistory{p}}}}
 		answer, context := h.verdict()
 		got := strings.Join(append(answer, context...), "\n")
 		if !strings.HasPrefix(got, word) || strings.Contains(got, "OK") == strings.Contains(got, "UNCLEAN") {

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -34,7 +35,7 @@ func (m *moment) says() string {
 const sameStartMs = 1000
 
 // story returns the timeline in plain words. It leaves out how the cluster was set up, unless nothing else happened.
-func (t *History) story(h *incident.History) (out page.Lines) {
+func (t *History) story(h *history.History) (out page.Lines) {
 	all := joinMoments(momentsOf(h))
 	list := lists.Filter(all, func(m moment) bool { return m.rank > setup || h.Windowed() })
 	if len(list) == 0 {
@@ -63,14 +64,14 @@ func (t *History) story(h *incident.History) (out page.Lines) {
 }
 
 // momentsOf returns the events of a cluster in the order of the metadata.
-func momentsOf(h *incident.History) (list []moment) {
+func momentsOf(h *history.History) (list []moment) {
 	changes := clusterChanges(h)
-	crashes := verdict.CrashesOf([]*incident.History{h}).List()
+	crashes := verdict.CrashesOf([]*history.History{h}).List()
 	// A topic's settings are written with its creation, and removed with its deletion. The topic "" is the cluster.
 	createdOrDeletedMs := map[string][]int64{}
 	for _, e := range changes {
-		isFirstFeature := e.Kind == incident.FeatureSet && createdOrDeletedMs[""] == nil && h.Reach.Whole() && !h.Windowed()
-		if isFirstFeature || e.Kind == incident.TopicCreated || e.Kind == incident.TopicDeleted {
+		isFirstFeature := e.Kind == history.FeatureSet && createdOrDeletedMs[""] == nil && h.Reach.Whole() && !h.Windowed()
+		if isFirstFeature || e.Kind == history.TopicCreated || e.Kind == history.TopicDeleted {
 			lists.AppendAt(createdOrDeletedMs, e.Topic, e.TimeMs)
 		}
 	}
@@ -79,22 +80,22 @@ func momentsOf(h *incident.History) (list []moment) {
 	for _, e := range changes {
 		m := moment{offset: e.Offset, timeMs: e.TimeMs, text: e.Says(), rank: notable}
 		switch e.Kind {
-		case incident.MetadataGap:
+		case history.MetadataGap:
 			m.rank = essential
-		case incident.TopicDeleted:
+		case history.TopicDeleted:
 			deleted[e.Topic] = true
 			m.rank = important
-		case incident.TopicCreated:
+		case history.TopicCreated:
 			if !deleted[e.Topic] {
 				m.rank = setup
 			}
-		case incident.ControllerElected:
+		case history.ControllerElected:
 			m.rank = setup
 			if hadController {
 				m.rank = routine
 			}
 			hadController = true
-		case incident.ConfigSet, incident.FeatureSet:
+		case history.ConfigSet, history.FeatureSet:
 			if slices.ContainsFunc(createdOrDeletedMs[e.Topic], func(ms int64) bool { return max(e.TimeMs-ms, ms-e.TimeMs) <= sameStartMs }) {
 				m.rank = setup
 			}
@@ -127,19 +128,19 @@ func momentsOf(h *incident.History) (list []moment) {
 }
 
 // isNoticedLate reports whether an event fences a broker that had crashed earlier, together with the controllers.
-func isNoticedLate(e *incident.MetadataEvent, h *incident.History, crashes []verdict.CrashEvent) bool {
-	if e.Kind != incident.BrokerFenced {
+func isNoticedLate(e *history.MetadataEvent, h *history.History, crashes []verdict.CrashEvent) bool {
+	if e.Kind != history.BrokerFenced {
 		return false
 	}
 	fenced, _ := lists.Find(h.State.Brokers[e.Broker].Events, func(x kraft.BrokerEvent) bool { return x.Offset == e.Offset })
-	isFenced := func(p incident.Process) bool { return p.Broker == e.Broker && p.BrokerEpoch == fenced.BrokerEpoch }
+	isFenced := func(p model.Process) bool { return p.Broker == e.Broker && p.BrokerEpoch == fenced.BrokerEpoch }
 	return slices.ContainsFunc(crashes, func(c verdict.CrashEvent) bool {
 		return c.NoticedLate && e.TimeMs >= c.FromMs && slices.ContainsFunc(c.Processes, isFenced)
 	})
 }
 
 // describeBroker says what a change of a registration means. It returns false if the next change says it all.
-func describeBroker(m *moment, e *incident.MetadataEvent, h *incident.History) bool {
+func describeBroker(m *moment, e *history.MetadataEvent, h *history.History) bool {
 	var before, after []kraft.BrokerEvent
 	for _, x := range h.State.Brokers[e.Broker].Events {
 		switch {
@@ -168,15 +169,15 @@ func describeBroker(m *moment, e *incident.MetadataEvent, h *incident.History) b
 		m.isReturn = true
 	}
 	switch e.Kind {
-	case incident.BrokerShutdownBegins:
+	case history.BrokerShutdownBegins:
 		say(routine, "began to shut down")
 		return !isNext(kraft.Fenced)
-	case incident.BrokerFenced:
+	case history.BrokerFenced:
 		say(essential, "went down (time of fencing)")
 		if previous != nil && previous.InControlledShutdown {
 			say(important, "shut down")
 		}
-	case incident.BrokerRegistered:
+	case history.BrokerRegistered:
 		wasServing := previous != nil && !previous.Fenced && previous.Kind != kraft.Unregistered
 		switch {
 		case wasServing:
@@ -187,7 +188,7 @@ func describeBroker(m *moment, e *incident.MetadataEvent, h *incident.History) b
 			say(important, "started, but did not begin to serve")
 			return !isNext(kraft.Unfenced)
 		}
-	case incident.BrokerUnfenced:
+	case history.BrokerUnfenced:
 		comeBack(len(before) == 1 && !previous.FromSnapshot)
 		if previous != nil && previous.Kind == kraft.Fenced {
 			m.text += " without a restart"

@@ -3,7 +3,8 @@ package timeline
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -18,7 +19,7 @@ func (t *History) lossHeadlines() []string {
 	heading := "Not caused by an unclean election:"
 	for _, x := range t.Others {
 		// The loss of an election is not determined while the partition has no leader, but some of it may be known.
-		if slices.ContainsFunc(x.Losses, func(l incident.Loss) bool { return l.Cause == incident.CauseUnclean }) {
+		if slices.ContainsFunc(x.Losses, func(l model.Loss) bool { return l.Cause == model.CauseUnclean }) {
 			heading = "Not counted under the elections above:"
 		}
 		for _, part := range verdict.Parts(x) {
@@ -44,12 +45,12 @@ func (t *History) lossHeadlines() []string {
 	return append(out, page.TornHeadline(v)...)
 }
 
-var electionOutcomes = map[incident.Lost]string{
-	incident.LostYes: "lost records", incident.LostMaybe: "may have lost records",
-	incident.LostNothing: "lost nothing", incident.LostUnknown: "loss not known", incident.LostKnown: "restored or listed as known",
+var electionOutcomes = map[history.Lost]string{
+	history.LostYes: "lost records", history.LostMaybe: "may have lost records",
+	history.LostNothing: "lost nothing", history.LostUnknown: "loss not known", history.LostKnown: "restored or listed as known",
 }
 
-func uncleanByTopic(h *incident.History) *page.TopicTable {
+func uncleanByTopic(h *history.History) *page.TopicTable {
 	var topics page.TopicTable
 	for _, p := range h.Partitions {
 		var outcomes words.Phrases

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -16,15 +16,15 @@ import (
 
 // partitions shows the partitions that get a block of their own: those with an unclean election, or all if there
 // are few.
-func (t *History) partitions(h *incident.History) []string {
-	var full []*incident.PartitionHistory
+func (t *History) partitions(h *history.History) []string {
+	var full []*history.PartitionHistory
 	for _, p := range h.Partitions {
 		// Re-electing the last leader is common after a kill, and loses nothing.
-		if narrate.UncleanBefore(p) || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
+		if narrate.UncleanBefore(p) || slices.ContainsFunc(p.Unclean, func(u history.UncleanElection) bool { return !u.SameLeader }) {
 			full = append(full, p)
 		}
 	}
-	lists.SortStableBy(full, func(p *incident.PartitionHistory) int { return -gravity(p) })
+	lists.SortStableBy(full, func(p *history.PartitionHistory) int { return -gravity(p) })
 	if len(h.Partitions) <= fullOthers || page.ShowsAll(t.Paths) {
 		full = h.Partitions
 	}
@@ -51,8 +51,8 @@ func (t *History) partitions(h *incident.History) []string {
 }
 
 // newestDeletions returns a row for each of the first partitions whose log start has moved, if they get no block.
-func (t *History) newestDeletions(partitions []*incident.PartitionHistory) (out page.Lines) {
-	moved := lists.Filter(partitions, func(p *incident.PartitionHistory) bool { return len(p.Deletions) > 0 })
+func (t *History) newestDeletions(partitions []*history.PartitionHistory) (out page.Lines) {
+	moved := lists.Filter(partitions, func(p *history.PartitionHistory) bool { return len(p.Deletions) > 0 })
 	if len(moved) == 0 {
 		return nil
 	}
@@ -66,16 +66,16 @@ func (t *History) newestDeletions(partitions []*incident.PartitionHistory) (out 
 }
 
 // gravity ranks a partition by its worst unclean election. A certain loss ranks highest.
-func gravity(p *incident.PartitionHistory) int {
+func gravity(p *history.PartitionHistory) int {
 	worst := 0
 	for i := range p.Unclean {
-		worst = max(worst, map[incident.Lost]int{incident.LostYes: 3, incident.LostMaybe: 2, incident.LostUnknown: 1}[p.Unclean[i].Lost])
+		worst = max(worst, map[history.Lost]int{history.LostYes: 3, history.LostMaybe: 2, history.LostUnknown: 1}[p.Unclean[i].Lost])
 	}
 	return worst
 }
 
 // block shows one partition in full: its unclean elections, changes and totals.
-func (t *History) block(h *incident.History, p *incident.PartitionHistory) []string {
+func (t *History) block(h *history.History, p *history.PartitionHistory) []string {
 	out := page.Lines{t.name(p) + deleted(p)}
 	if narrate.UncleanBefore(p) {
 		out.Row(2, "UNCLEAN", "before the metadata begins, at an unknown time: the oldest snapshot marks the partition RECOVERING")
@@ -90,7 +90,7 @@ func (t *History) block(h *incident.History, p *incident.PartitionHistory) []str
 }
 
 // deletions returns a row for each of the newest runs of deletions.
-func (t *History) deletions(p *incident.PartitionHistory) (out page.Lines) {
+func (t *History) deletions(p *history.PartitionHistory) (out page.Lines) {
 	list := p.Deletions
 	if earlier := len(list) - t.Limit; t.Limit > 0 && earlier > 0 {
 		out.Row(2, "log start", "… "+words.Quantity(earlier, "earlier deletion")+", all with --limit 0")
@@ -102,7 +102,7 @@ func (t *History) deletions(p *incident.PartitionHistory) (out page.Lines) {
 	return out
 }
 
-func deleted(p *incident.PartitionHistory) string {
+func deleted(p *history.PartitionHistory) string {
 	if p.Topic.RemovedAt < 0 {
 		return ""
 	}
@@ -110,7 +110,7 @@ func deleted(p *incident.PartitionHistory) string {
 }
 
 // changes returns the table of a partition's changes.
-func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []string {
+func (t *History) changes(h *history.History, p *history.PartitionHistory) []string {
 	var inside []int
 	changes := p.Changes
 	for i := range changes {
@@ -170,7 +170,7 @@ func elrCell(c *kraft.Change) string {
 }
 
 // churnProse states a partition's totals in a sentence.
-func churnProse(p *incident.PartitionHistory) string {
+func churnProse(p *history.PartitionHistory) string {
 	n := &p.Churn
 	parts := []string{words.Quantity(n.LeaderChanges, "leader change"), words.Quantity(n.Shrinks, "ISR shrink"), words.Quantity(n.Expands, "ISR expansion")}
 	if n.Leaderless > 0 || n.LeaderlessMs > 0 {
@@ -192,18 +192,18 @@ func churnProse(p *incident.PartitionHistory) string {
 }
 
 // busy scores how much has happened to a partition. It is 0 if nothing has.
-func busy(n *incident.Churn) int {
+func busy(n *history.Churn) int {
 	return 100*n.Unclean + 3*n.LeaderChanges + n.Leaderless + n.Shrinks + n.Expands
 }
 
 // totals shows the churn of partitions and brokers.
-func (t *History) totals(h *incident.History) []string {
+func (t *History) totals(h *history.History) []string {
 	var out page.Lines
 	if len(h.Partitions) > fullOthers || t.Churn {
 		parts := slices.Clone(h.Partitions)
-		lists.SortStableBy(parts, func(p *incident.PartitionHistory) int { return -busy(&p.Churn) })
+		lists.SortStableBy(parts, func(p *history.PartitionHistory) int { return -busy(&p.Churn) })
 		shown := parts
-		if quiet := slices.IndexFunc(parts, func(p *incident.PartitionHistory) bool { return busy(&p.Churn) == 0 }); quiet > 0 && len(parts) > page.MaxListed && !t.Churn {
+		if quiet := slices.IndexFunc(parts, func(p *history.PartitionHistory) bool { return busy(&p.Churn) == 0 }); quiet > 0 && len(parts) > page.MaxListed && !t.Churn {
 			shown = parts[:quiet]
 		}
 		if n := t.shortRows(); n > 0 && len(shown) > n {
@@ -270,7 +270,7 @@ func (t *History) shortRows() int {
 	return page.MaxListed
 }
 
-func brokers(h *incident.History) []string {
+func brokers(h *history.History) []string {
 	if len(h.Brokers) == 0 {
 		return nil
 	}
@@ -303,7 +303,7 @@ func brokers(h *incident.History) []string {
 }
 
 // BrokerState describes the final state of a broker's registration in one word.
-func BrokerState(b *incident.BrokerHistory) string {
+func BrokerState(b *history.BrokerHistory) string {
 	switch {
 	case !b.Known:
 		return "unknown"
@@ -318,7 +318,7 @@ func BrokerState(b *incident.BrokerHistory) string {
 }
 
 // offsetHeader names the column with the numbers of the changes.
-func offsetHeader(h *incident.History) string {
+func offsetHeader(h *history.History) string {
 	return words.If(h.Cluster.StateFromZooKeeper(), ">ZXID", ">OFFSET")
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -17,20 +17,20 @@ import (
 
 // Timeline prints all timestamped events in order.
 type Timeline struct {
-	Events  []incident.TimelineEvent
+	Events  []history.TimelineEvent
 	Notes   []string
-	Options incident.TimelineOptions
+	Options history.TimelineOptions
 	Limit   int // maximum number of rows; 0 means no limit
 }
 
 // clockOf names the clock that an event's time comes from: "controller 3", "client", "file on 2".
-func clockOf(e *incident.TimelineEvent) string {
+func clockOf(e *history.TimelineEvent) string {
 	switch {
-	case e.Clock == incident.NoClock:
+	case e.Clock == history.NoClock:
 		return "no time"
 	case e.ClockOf < 0:
 		return string(e.Clock)
-	case e.Clock == incident.FileClock:
+	case e.Clock == history.FileClock:
 		return fmt.Sprintf("file, broker %d", e.ClockOf)
 	}
 	return fmt.Sprintf("%s %d", e.Clock, e.ClockOf)
@@ -38,7 +38,7 @@ func clockOf(e *incident.TimelineEvent) string {
 
 // lines returns the table and the caveats about its clocks.
 func (t *Timeline) lines() []string {
-	events := onlyBatches(lists.Without(t.Events, func(e incident.TimelineEvent) bool { return e.Joined }))
+	events := onlyBatches(lists.Without(t.Events, func(e history.TimelineEvent) bool { return e.Joined }))
 	var times []int64
 	for i := range events {
 		times = append(times, events[i].TimeMs)
@@ -89,15 +89,15 @@ func (t *Timeline) lines() []string {
 }
 
 // occasionOf is the same for the rows that one event has in several partitions.
-func occasionOf(e *incident.TimelineEvent) string {
+func occasionOf(e *history.TimelineEvent) string {
 	return fmt.Sprint(e.Kind, e.Brokers, e.TimeMs/1000)
 }
 
 // hiddenElections counts all partitions of each unclean election of which some rows are left out. The key is its first shown row.
-func hiddenElections(events []incident.TimelineEvent, shown []int) map[int]int {
+func hiddenElections(events []history.TimelineEvent, shown []int) map[int]int {
 	all := map[string]int{}
 	for e := range lists.Pointers(events) {
-		if e.Kind == incident.TimeUnclean {
+		if e.Kind == history.TimeUnclean {
 			all[occasionOf(e)]++
 		}
 	}
@@ -115,18 +115,18 @@ func hiddenElections(events []incident.TimelineEvent, shown []int) map[int]int {
 }
 
 // ranksOf weighs the rows. An election has a row for each of its partitions, and a few of those stand for the others.
-func ranksOf(events []incident.TimelineEvent) (ranks []importance) {
+func ranksOf(events []history.TimelineEvent) (ranks []importance) {
 	seen := map[string]int{}
 	for e := range lists.Pointers(events) {
 		rank := routine
 		switch e.Kind {
-		case incident.TimeUnclean, incident.BrokerFenced, incident.MetadataGap:
+		case history.TimeUnclean, history.BrokerFenced, history.MetadataGap:
 			rank = essential
-		case incident.TimeTrace, incident.TimeSetAside, incident.TimeDeletion, incident.TopicDeleted:
+		case history.TimeTrace, history.TimeSetAside, history.TimeDeletion, history.TopicDeleted:
 			rank = important
-		case incident.TimeLeadership, incident.BrokerRegistered:
+		case history.TimeLeadership, history.BrokerRegistered:
 			rank = notable
-		case incident.FeatureSet, incident.TopicCreated:
+		case history.FeatureSet, history.TopicCreated:
 			rank = setup
 		}
 		alike := occasionOf(e)
@@ -140,9 +140,9 @@ func ranksOf(events []incident.TimelineEvent) (ranks []importance) {
 }
 
 // onlyBatches merges the rows for the first and last batch of an epoch if they are the same batch.
-func onlyBatches(all []incident.TimelineEvent) (out []incident.TimelineEvent) {
+func onlyBatches(all []history.TimelineEvent) (out []history.TimelineEvent) {
 	for _, e := range all {
-		if n := len(out); n > 0 && e.Kind == incident.TimeLastWrite && out[n-1].Kind == incident.TimeFirstWrite && sameBatch(&e, &out[n-1]) {
+		if n := len(out); n > 0 && e.Kind == history.TimeLastWrite && out[n-1].Kind == history.TimeFirstWrite && sameBatch(&e, &out[n-1]) {
 			out[n-1].Says = e.SaysIfOnly
 			continue
 		}
@@ -151,7 +151,7 @@ func onlyBatches(all []incident.TimelineEvent) (out []incident.TimelineEvent) {
 	return out
 }
 
-func sameBatch(a, b *incident.TimelineEvent) bool {
+func sameBatch(a, b *history.TimelineEvent) bool {
 	return a.Partition == b.Partition && a.TopicID == b.TopicID && a.From == b.From && a.To == b.To && a.Epoch == b.Epoch && a.TimeMs == b.TimeMs && slices.Equal(a.Brokers, b.Brokers)
 }
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -25,7 +27,7 @@ type allTxnsScreen struct {
 // partitionTxns counts the transactions of the copy that a partition's screen shows first.
 type partitionTxns struct {
 	index              int
-	copy               *incident.Copy // nil unless a transaction hangs there
+	copy               *model.Copy // nil unless a transaction hangs there
 	open, hanging      int
 	stopsAt            int64 // where read_committed consumers stop; -1 if no transaction is open
 	aborted, committed int64 // -1 if a quick read has not counted them
@@ -56,7 +58,7 @@ func (s *allTxnsScreen) Start() ui.Task {
 			o.Transactions = true
 			o.Quick = source.Quick
 		})
-		judge := inc.TransactionJudge(incident.TransactionOptions{})
+		judge := inc.TransactionJudge(txns.TransactionOptions{})
 		index := 0
 		isQuick := false
 		for p := range inc.Partitions(ctx) {
@@ -88,9 +90,9 @@ func (s *allTxnsScreen) Start() ui.Task {
 }
 
 // countTxns prefers a replica on which a transaction hangs to the leader's.
-func countTxns(index int, p *incident.Partition, all *incident.Transactions) partitionTxns {
-	hangs := func(t incident.OpenTransaction) bool { return t.Hanging }
-	shown, found := lists.Find(all.Copies, func(c incident.CopyTransactions) bool { return c.Copy == p.Ruling.LeaderCopy })
+func countTxns(index int, p *model.Partition, all *txns.Transactions) partitionTxns {
+	hangs := func(t txns.OpenTransaction) bool { return t.Hanging }
+	shown, found := lists.Find(all.Copies, func(c txns.CopyTransactions) bool { return c.Copy == p.Ruling.LeaderCopy })
 	if !found {
 		shown = all.Copies[0]
 	}
@@ -103,7 +105,7 @@ func countTxns(index int, p *incident.Partition, all *incident.Transactions) par
 	row.hanging = len(lists.Filter(shown.Open, hangs))
 	row.open = len(shown.Open) - row.hanging
 	if row.hanging > 0 {
-		row.copy = &incident.Copy{Dir: shown.Copy.Dir} // The entire copy would keep its log in memory.
+		row.copy = &model.Copy{Dir: shown.Copy.Dir} // The entire copy would keep its log in memory.
 	}
 	if len(shown.Open) > 0 {
 		row.stopsAt = shown.LastStable

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
@@ -49,7 +49,7 @@ func listChanges(t partitionHistory) *changeList {
 
 func (f *changeList) content() ui.Content {
 	one, last := *f.h, f.x.Last()
-	one.Partitions = []*incident.PartitionHistory{f.x}
+	one.Partitions = []*history.PartitionHistory{f.x}
 	level, elections := narrate.HistoryHeadline(&one)
 	c := ui.Content{Unread: f.h.Errors, Rows: historyRows(f), Details: f.details, Open: f.openRecord}
 	c.Headlines.At(level, "", fmt.Sprintf("At the end %s leads, in epoch %d with ISR %s. %s", leaderName(last.Leader), last.LeaderEpoch, idsText(last.ISR), elections))

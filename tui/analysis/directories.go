@@ -2,7 +2,7 @@ package analysis
 
 import (
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -13,7 +13,7 @@ import (
 
 // startRow is a broker, or a partition directory on it.
 type startRow struct {
-	broker *incident.BrokerStart
+	broker *model.BrokerStart
 	dir    *broker.StartedDir
 	part   *broker.StartedPartition // nil in the row of the broker itself
 	level  narrate.Level
@@ -103,7 +103,7 @@ func startRows(w *state.Session, list []startRow) *ui.Rows {
 		Path:     func(i int) string { return words.If(isBroker(i), "", w.Quoted(list[i].where)) },
 		JSON:     func(i int) any { return startJSON(list[i]) },
 		Columns: []ui.Column{
-			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].broker.Broker }),
+			state.BrokerColumn(func(i int) model.BrokerRef { return list[i].broker.Broker }),
 			ui.TextColumn("partition", 40, func(i int) string { return list[i].name }),
 			ui.TextColumn("state", 0, func(i int) string { return list[i].state }).
 				ShownAs(func(i int) string { return words.If(list[i].state == "live", "replica", list[i].state) }),
@@ -138,7 +138,7 @@ func startJSON(x startRow) any {
 }
 
 // details describes a row. p is its partition, if that has been analysed with the starts.
-func (x startRow) details(p *incident.Partition) narrate.Lines {
+func (x startRow) details(p *model.Partition) narrate.Lines {
 	if x.part == nil {
 		return narrate.BrokerStart(x.broker)
 	}
@@ -147,7 +147,7 @@ func (x startRow) details(p *incident.Partition) narrate.Lines {
 			return narrate.DirectoryStart(p.Starts[i])
 		}
 	}
-	d := narrate.DirectoryStart(&incident.PartitionStart{StartedPartition: x.part, Start: x.broker, Dir: x.dir, RemovedAt: -1})
+	d := narrate.DirectoryStart(&model.PartitionStart{StartedPartition: x.part, Start: x.broker, Dir: x.dir, RemovedAt: -1})
 	if x.part != x.dir.Metadata {
 		d.Add("", "Press enter to see which records this start deletes or truncates.")
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -23,8 +24,8 @@ type groupsScreen struct {
 }
 
 type groupPosition struct {
-	incident.GroupPosition
-	group *incident.GroupView
+	topics.GroupPosition
+	group *topics.GroupView
 	notes string
 }
 
@@ -44,7 +45,7 @@ func (s *groupsScreen) Bindings() []ui.Binding {
 
 func (s *groupsScreen) Start() ui.Task {
 	s.Wait("Checking the groups")
-	source, filter := s.w.Source, incident.GroupFilter{OffsetsPartition: -1}
+	source, filter := s.w.Source, topics.GroupFilter{OffsetsPartition: -1}
 	if filter.Partition = source.Selects; s.index >= 0 {
 		ref := s.w.Refs[s.index]
 		filter.Partition = func(topic string, number int32) bool { return topic == ref.Topic && number == ref.Number }
@@ -54,7 +55,7 @@ func (s *groupsScreen) Start() ui.Task {
 		progress := ui.Progress(ctx, "checking the groups", 0, true)
 		// The groups' commits count even if --topic leaves __consumer_offsets out.
 		inc := source.Incident.With(func(o *incident.Options) { o.Progress, o.Match, o.Transactions = progress, nil, true })
-		groups := inc.QueryGroups(ctx, incident.GroupQuery{Follows: func(string) bool { return true }})
+		groups := inc.QueryGroups(ctx, topics.GroupQuery{Follows: func(string) bool { return true }})
 		result := narrate.GroupResult{Groups: groups, Views: groups.Views(filter), DeletedMs: inc.PositionsDeletedMs(), Coverage: verdict.CoverageOf(source.Incident)}
 		c.Unread = slices.Concat(groups.Errors, groups.Shares.Errors)
 		for p := range inc.MeetGroups(ctx, result.Views) {
@@ -98,9 +99,9 @@ func (p *groupPosition) level() narrate.Level {
 	switch m := &p.Meeting; {
 	case m.Harmful():
 		return narrate.LevelLoss
-	case m.Affected(), p.Movements().Has(incident.Jumped), p.Movements().Has(incident.MayHaveJumped):
+	case m.Affected(), p.Movements().Has(topics.Jumped), p.Movements().Has(topics.MayHaveJumped):
 		return narrate.LevelWarning
-	case m.Kind == incident.InLog:
+	case m.Kind == topics.InLog:
 		return narrate.LevelOK
 	}
 	return narrate.LevelNote

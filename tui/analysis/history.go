@@ -5,6 +5,8 @@ import (
 	"math"
 
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
@@ -47,7 +49,7 @@ func (s *historyScreen) Start() ui.Task {
 	if s.metadataOnly != nil {
 		return s.show(listChanges(*s.metadataOnly).content())
 	}
-	return s.Load(func(p *incident.Partition) ui.Task {
+	return s.Load(func(p *model.Partition) ui.Task {
 		s.Wait("Reading the cluster metadata")
 		inc := s.Session.Source.Incident
 		return ui.Then(func(context.Context) (ui.Content, error) { return readHistory(inc, p), nil }, s.show)
@@ -61,12 +63,12 @@ func (s *historyScreen) show(c ui.Content) ui.Task {
 }
 
 // readHistory finds the history of an analysed partition, and joins it with the losses.
-func readHistory(inc *incident.Incident, p *incident.Partition) ui.Content {
+func readHistory(inc *incident.Incident, p *model.Partition) ui.Content {
 	one := inc.With(func(o *incident.Options) {
 		o.Match = func(topic string, number int32) bool { return topic == p.Topic && number == p.Number }
 	})
 	none := ui.Content{Empty: noMetadata}
-	for _, h := range one.Histories(incident.HistoryOptions{}) {
+	for _, h := range one.Histories(history.HistoryOptions{}) {
 		if h.Cluster != p.Cluster || h.State == nil {
 			continue
 		}

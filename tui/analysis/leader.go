@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
@@ -31,9 +32,9 @@ func (s *leadersScreen) Command() string {
 func (s *leadersScreen) Start() ui.Task {
 	release, given := s.Session.Release()
 	s.Options = func(o *incident.Options) { // as "predict leader" does
-		o.Leadership = &incident.LeaderOptions{Version: release, VersionGiven: given, Regenerate: repair.RegeneratedEpochs}
+		o.Leadership = &model.LeaderOptions{Version: release, VersionGiven: given, Regenerate: repair.RegeneratedEpochs}
 	}
-	return s.Load(func(p *incident.Partition) ui.Task {
+	return s.Load(func(p *model.Partition) ui.Task {
 		c := s.Headed(narrate.LeaderHeadline(p))
 		c.Rows, c.Open = leaderRows(s.Session, p), s.openLosses
 		c.Details = func(row int) narrate.Lines {
@@ -58,7 +59,7 @@ func (s *leadersScreen) Bindings() []ui.Binding {
 	return append([]ui.Binding{ui.Enter("what it loses", "what this leader would lose")}, s.Links(nil, state.ToHistory, state.ToStart)...)
 }
 
-func candidateLevel(c *incident.Candidacy) narrate.Level {
+func candidateLevel(c *model.Candidacy) narrate.Level {
 	switch {
 	case !c.CanLead():
 		return narrate.LevelDamage
@@ -70,8 +71,8 @@ func candidateLevel(c *incident.Candidacy) narrate.Level {
 	return narrate.LevelOK
 }
 
-func leaderRows(w *state.Session, p *incident.Partition) *ui.Rows {
-	l := cmp.Or(p.Leadership, &incident.Leadership{})
+func leaderRows(w *state.Session, p *model.Partition) *ui.Rows {
+	l := cmp.Or(p.Leadership, &model.Leadership{})
 	list := l.Candidates
 	offline := func(i int) bool { return !list[i].CanLead() }
 	return &ui.Rows{
@@ -80,7 +81,7 @@ func leaderRows(w *state.Session, p *incident.Partition) *ui.Rows {
 		Path:     func(i int) string { return w.Quoted(list[i].Copy.Dir) },
 		JSON:     func(i int) any { return candidateJSON(p, i) },
 		Columns: []ui.Column{
-			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Copy.Broker }),
+			state.BrokerColumn(func(i int) model.BrokerRef { return list[i].Copy.Broker }),
 			ui.TextColumn("now", 0, func(i int) string {
 				best := words.If(i < l.Best, words.Plural(l.Best, "best", "equal best"), "")
 				return strings.TrimPrefix(best+words.Prefixed(", ", strings.Join(narrate.CandidateStatus(&list[i]), ", ")), ", ")
@@ -99,7 +100,7 @@ func leaderRows(w *state.Session, p *incident.Partition) *ui.Rows {
 }
 
 // candidateJSON returns the predicted-leader line of --json.
-func candidateJSON(p *incident.Partition, i int) any {
+func candidateJSON(p *model.Partition, i int) any {
 	var followers []map[string]any
 	for _, f := range p.Leadership.Candidates[i].Followers {
 		followers = append(followers, map[string]any{"rebuild": f.Rebuild, "stuck": f.Stuck})

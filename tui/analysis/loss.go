@@ -3,7 +3,7 @@ package analysis
 import (
 	"cmp"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -18,7 +18,7 @@ import (
 // candidate would lose.
 type lossScreen struct {
 	state.PartitionList
-	of *incident.Candidacy // the candidate whose losses are shown; nil shows the partition's losses
+	of *model.Candidacy // the candidate whose losses are shown; nil shows the partition's losses
 }
 
 // NewLoss lists what a partition has lost.
@@ -57,9 +57,9 @@ func (s *lossScreen) Start() ui.Task {
 
 // show lists the losses of the candidate if there is one, otherwise those of the partition, otherwise those of every
 // possible leader.
-func (s *lossScreen) show(p *incident.Partition) ui.Task {
+func (s *lossScreen) show(p *model.Partition) ui.Task {
 	var list []listedLoss
-	add := func(losses []incident.Loss, leader *incident.BrokerRef) {
+	add := func(losses []model.Loss, leader *model.BrokerRef) {
 		for i := range losses {
 			list = append(list, listedLoss{&losses[i], leader})
 		}
@@ -110,8 +110,8 @@ func (s *lossScreen) openLost(x listedLoss, ctl ui.Control) {
 
 // listedLoss is a loss, and the candidate whose election would cause it.
 type listedLoss struct {
-	loss  *incident.Loss
-	leads *incident.BrokerRef // nil for the current leader
+	loss  *model.Loss
+	leads *model.BrokerRef // nil for the current leader
 }
 
 // severity is at most a warning for a loss that depends on who is elected.
@@ -122,7 +122,7 @@ func (x listedLoss) severity() narrate.Level {
 	return narrate.GradeLevel(x.loss.Committed)
 }
 
-func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
+func lossRows(p *model.Partition, list []listedLoss) *ui.Rows {
 	return &ui.Rows{
 		Count:    len(list),
 		Severity: func(i int) narrate.Level { return list[i].severity() },
@@ -147,7 +147,7 @@ func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
 }
 
 // lossJSON returns the loss line of --json.
-func lossJSON(p *incident.Partition, x listedLoss) any {
+func lossJSON(p *model.Partition, x listedLoss) any {
 	if x.leads != nil {
 		return ui.Extended(jsonline.LossOf(p, x.loss, jsonline.BrokerOf(*x.leads)), map[string]any{"ifLeads": x.leads.Name})
 	}
@@ -159,7 +159,7 @@ func lossJSON(p *incident.Partition, x listedLoss) any {
 }
 
 // lossDetails returns the evidence for a loss, and the command that shows its records.
-func lossDetails(w *state.Session, p *incident.Partition, l *incident.Loss) (d narrate.Lines) {
+func lossDetails(w *state.Session, p *model.Partition, l *model.Loss) (d narrate.Lines) {
 	d.Add("records", narrate.LossLine(p.Topic, l)+words.If(l.Counts(), "", ": "+narrate.NeverCommitted))
 	d = append(d, narrate.LossProof(l, false)...)
 	d.Add("groups", l.GroupsUnknown)

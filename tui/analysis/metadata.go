@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -23,8 +26,8 @@ type metadataScreen struct {
 }
 
 type partitionHistory struct {
-	h *incident.History
-	x *incident.PartitionHistory
+	h *history.History
+	x *history.PartitionHistory
 }
 
 // NewMetadata lists the partitions in the cluster metadata.
@@ -46,8 +49,8 @@ func (s *metadataScreen) Start() ui.Task {
 	quick := s.w.Source.Quick
 	s.Wait("Reading the cluster metadata")
 	return ui.Then(func(ctx context.Context) (c ui.Content, _ error) {
-		histories := inc.With(func(*incident.Options) {}).Histories(incident.HistoryOptions{})
-		histories = lists.Without(histories, func(h *incident.History) bool { return h.State == nil && len(h.Errors) == 0 })
+		histories := inc.With(func(*incident.Options) {}).Histories(history.HistoryOptions{})
+		histories = lists.Without(histories, func(h *history.History) bool { return h.State == nil && len(h.Errors) == 0 })
 		if len(histories) == 0 {
 			return ui.Content{Empty: noMetadata}, nil
 		}
@@ -71,7 +74,7 @@ func (s *metadataScreen) Start() ui.Task {
 }
 
 // joinLosses reads the logs that show what the unclean elections lost, as kafsck history does.
-func joinLosses(ctx context.Context, inc *incident.Incident, histories []*incident.History, quick bool) error {
+func joinLosses(ctx context.Context, inc *incident.Incident, histories []*history.History, quick bool) error {
 	elections := verdict.NewElections(histories)
 	logs := inc.With(func(o *incident.Options) { o.Quick = quick })
 	refs := logs.Refs()
@@ -84,7 +87,7 @@ func joinLosses(ctx context.Context, inc *incident.Incident, histories []*incide
 // historyOf returns the history screen for a row. If the partition's logs are among the inputs, the screen also says
 // what an unclean election lost.
 func (s *metadataScreen) historyOf(t partitionHistory) ui.Screen {
-	if i := slices.IndexFunc(s.w.Refs, func(ref incident.Ref) bool { return t.isOf(ref.Cluster, ref.Name, ref.TopicID) }); i >= 0 {
+	if i := slices.IndexFunc(s.w.Refs, func(ref reader.Ref) bool { return t.isOf(ref.Cluster, ref.Name, ref.TopicID) }); i >= 0 {
 		return NewHistory(s.w, state.ScreenRoute{Partition: i})
 	}
 	return &historyScreen{state.NewPartitionList(s.w, -1), &t}
@@ -92,7 +95,7 @@ func (s *metadataScreen) historyOf(t partitionHistory) ui.Screen {
 
 // isOf reports whether t is the history of the given partition. Without topic ids, a name refers to the topic that
 // still exists.
-func (t partitionHistory) isOf(cluster *incident.Cluster, name, topicID string) bool {
+func (t partitionHistory) isOf(cluster *model.Cluster, name, topicID string) bool {
 	if t.h.Cluster != cluster || t.x.Name != name {
 		return false
 	}
@@ -103,7 +106,7 @@ func (t partitionHistory) isOf(cluster *incident.Cluster, name, topicID string) 
 }
 
 func metadataRows(list []partitionHistory) *ui.Rows {
-	churn := func(i int) *incident.Churn { return &list[i].x.Churn }
+	churn := func(i int) *history.Churn { return &list[i].x.Churn }
 	count := ui.BlankIfZero(words.Comma)
 	duration := ui.BlankIfZero(func(ms int64) string { return words.Duration(float64(ms) / 1000) })
 	return &ui.Rows{Count: len(list), JSON: func(i int) any { return churnJSON(list[i].x) }, Columns: []ui.Column{
@@ -128,7 +131,7 @@ func metadataRows(list []partitionHistory) *ui.Rows {
 	}}
 }
 
-func churnJSON(x *incident.PartitionHistory) any {
+func churnJSON(x *history.PartitionHistory) any {
 	last := x.Last()
 	return ui.Extended(jsonline.ChurnOf(x), map[string]any{
 		"leader": last.Leader, "leaderEpoch": last.LeaderEpoch, "isr": last.ISR, "elr": last.ELR, "deleted": x.Topic.RemovedAt >= 0,

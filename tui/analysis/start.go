@@ -10,6 +10,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
@@ -30,18 +32,18 @@ type startScreen struct {
 
 // predictedStarts are the starts of all brokers with their verdict.
 type predictedStarts struct {
-	*incident.Starts
+	*model.Starts
 	tally   verdict.StartTally
 	effects map[*broker.StartedPartition]verdict.StartEffects
 	unread  []logdir.PathError
 	// analysed holds only the partitions that the user asked about, because all partitions would not fit in memory.
-	analysed map[*broker.StartedPartition]*incident.Partition
+	analysed map[*broker.StartedPartition]*model.Partition
 }
 
 // analyseStarts compares the replicas of one partition, or of all if only is empty: whether a start
 // is safe depends on what the other replicas hold.
-func analyseStarts(ctx context.Context, inc *incident.Incident, starts *incident.Starts, only string) *predictedStarts {
-	out := &predictedStarts{Starts: starts, effects: map[*broker.StartedPartition]verdict.StartEffects{}, analysed: map[*broker.StartedPartition]*incident.Partition{}}
+func analyseStarts(ctx context.Context, inc *incident.Incident, starts *model.Starts, only string) *predictedStarts {
+	out := &predictedStarts{Starts: starts, effects: map[*broker.StartedPartition]verdict.StartEffects{}, analysed: map[*broker.StartedPartition]*model.Partition{}}
 	for _, b := range starts.Brokers {
 		out.tally.AddNode(b)
 		out.unread = append(out.unread, b.Errors...)
@@ -103,7 +105,7 @@ func (s *startScreen) Start() ui.Task {
 	return ui.Then(func(ctx context.Context) (*predictedStarts, error) {
 		opt := broker.StartOptions{Version: release, NowMs: time.Now().UnixMilli(), Progress: ui.Progress(ctx, "predicting starts", total, true)}
 		takeDate := func(o *incident.Options) { opt.NowMs = cmp.Or(o.RetentionAtMs, opt.NowMs) } // as in the verdict
-		starts, err := inc.With(takeDate).Start(ctx, incident.StartOptions{StartOptions: opt, VersionGiven: given})
+		starts, err := inc.With(takeDate).Start(ctx, predict.StartOptions{StartOptions: opt, VersionGiven: given})
 		if err != nil {
 			return nil, err
 		}
@@ -136,7 +138,7 @@ func (s *startScreen) openRow(row int, ctl ui.Control) {
 	case p != nil:
 		files.OpenCopy(s.w, p, state.CopyIn(p, x.part.Partition), ctl)
 	case index >= 0:
-		ctl.Run(ui.Then(s.w.Analyse(index, func(o *incident.Options) { o.Starts, o.Compare = starts, true }), func(p *incident.Partition) ui.Task {
+		ctl.Run(ui.Then(s.w.Analyse(index, func(o *incident.Options) { o.Starts, o.Compare = starts, true }), func(p *model.Partition) ui.Task {
 			s.starts.analysed[x.part] = p
 			return nil
 		}))

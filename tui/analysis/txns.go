@@ -7,10 +7,12 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
@@ -20,8 +22,8 @@ import (
 type txnsScreen struct {
 	state.PartitionList
 	want  string // the directory of the copy to show first; "" means the leader's
-	all   *incident.Transactions
-	judge *incident.TransactionJudge
+	all   *txns.Transactions
+	judge *txns.TransactionJudge
 	copy  int // index into all.Copies
 	list  []txn
 	// caveat says why the list lacks finished transactions of this copy. It is "" once all are there.
@@ -32,9 +34,9 @@ type txnsScreen struct {
 type txn struct {
 	producer, first, last, marker, firstMs, records int64
 	epoch                                           int16
-	state                                           replica.TransactionState
-	open                                            *incident.OpenTransaction // nil if it has ended
-	timeoutMs                                       int32                     // 0 unless it ran into its timeout
+	state                                           transactions.State
+	open                                            *txns.OpenTransaction // nil if it has ended
+	timeoutMs                                       int32                 // 0 unless it ran into its timeout
 }
 
 // maxTxns bounds the finished transactions in memory. The headline says when it is reached.
@@ -72,10 +74,10 @@ func (s *txnsScreen) Bindings() []ui.Binding {
 
 func (s *txnsScreen) Start() ui.Task {
 	inc := s.Session.Source.Incident
-	return s.Load(func(p *incident.Partition) ui.Task {
-		judge := inc.TransactionJudge(incident.TransactionOptions{})
+	return s.Load(func(p *model.Partition) ui.Task {
+		judge := inc.TransactionJudge(txns.TransactionOptions{})
 		s.judge = judge
-		return ui.Then(func(ctx context.Context) (*incident.Transactions, error) {
+		return ui.Then(func(ctx context.Context) (*txns.Transactions, error) {
 			all := judge.Judge(ctx, p)
 			all.Errors = append(all.Errors, judge.Errors()...)
 			return all, nil
@@ -84,7 +86,7 @@ func (s *txnsScreen) Start() ui.Task {
 }
 
 // begin shows the copy that was asked for.
-func (s *txnsScreen) begin(all *incident.Transactions) ui.Task {
+func (s *txnsScreen) begin(all *txns.Transactions) ui.Task {
 	if s.all, s.copy = all, 0; len(all.Copies) == 0 {
 		return s.Show(s.Headed(narrate.LevelUnread, "NOT READ: no copy could be read."))
 	}
@@ -131,14 +133,14 @@ func (s *txnsScreen) show() ui.Task {
 	return s.Show(c)
 }
 
-func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
+func txnRows(p *model.Partition, c *model.Copy, list []txn) *ui.Rows {
 	stateOf := func(i int) string {
 		if x := list[i].open; x != nil {
 			return x.StateText()
 		}
 		return string(list[i].state)
 	}
-	ended := &incident.OpenTransaction{}
+	ended := &txns.OpenTransaction{}
 	id := func(i int) string { return cmp.Or(list[i].open, ended).TransactionalID }
 	return &ui.Rows{Count: len(list), Columns: []ui.Column{
 		ui.TextColumn("state", 0, func(i int) string { return words.If(list[i].timeoutMs > 0, "timed out", stateOf(i)) }),
@@ -152,7 +154,7 @@ func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
 		ui.TextColumn("transactional id", 30, id),
 	}, Severity: func(i int) narrate.Level {
 		t := &list[i]
-		return max(narrate.LevelOK, narrate.LevelNote.When(t.open != nil || t.state == replica.TransactionAborted), narrate.LevelWarning.When(t.open != nil && t.open.Hanging))
+		return max(narrate.LevelOK, narrate.LevelNote.When(t.open != nil || t.state == transactions.Aborted), narrate.LevelWarning.When(t.open != nil && t.open.Hanging))
 	}, JSON: func(i int) any {
 		t := &list[i]
 		return map[string]any{
@@ -187,7 +189,7 @@ func (s *txnsScreen) read() ui.Task {
 			if err != nil {
 				return err
 			}
-			if t.State == replica.TransactionOpen {
+			if t.State == transactions.Open {
 				continue // already listed
 			}
 			if n == maxTxns {
@@ -208,7 +210,7 @@ func (s *txnsScreen) read() ui.Task {
 	})
 }
 
-func txnOf(t *replica.Transaction) txn {
+func txnOf(t *transactions.Transaction) txn {
 	return txn{producer: t.ProducerID, first: t.First, last: t.Last, marker: t.Marker, firstMs: t.FirstMs, records: t.Records, epoch: t.ProducerEpoch, state: t.State}
 }
 
@@ -221,7 +223,7 @@ func (s *txnsScreen) openAt(offset int64, ctl ui.Control) {
 }
 
 func (s *txnsScreen) toAborted(step int, ctl ui.Control) {
-	if !s.Find(step, func(row int) bool { return s.list[row].state == replica.TransactionAborted }) {
+	if !s.Find(step, func(row int) bool { return s.list[row].state == transactions.Aborted }) {
 		ctl.Notify("no further aborted transaction in this direction%s", words.If(s.caveat == "", "", " so far"))
 	}
 }
@@ -240,7 +242,7 @@ func (s *txnsScreen) details(t *txn) narrate.Lines {
 	if t.open != nil {
 		return narrate.OpenTransaction(s.Result, s.all, t.open)
 	}
-	lines := narrate.EndedTransaction(&replica.Transaction{
+	lines := narrate.EndedTransaction(&transactions.Transaction{
 		ProducerID: t.producer, ProducerEpoch: t.epoch, State: t.state, First: t.first, Last: t.last, Marker: t.marker, Records: t.records,
 	})
 	if t.timeoutMs > 0 {

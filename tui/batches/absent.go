@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/absence"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
@@ -37,7 +37,7 @@ func ExplainOffset(w *state.Session, dir *logdir.Partition, logState replica.Sta
 		if subject == nil {
 			return answer{}, nil
 		}
-		own, found := lists.Find(subject.Directories(), func(c *incident.Copy) bool { return c.Dir == dir.Dir && c.State == logState })
+		own, found := lists.Find(subject.Directories(), func(c *model.Copy) bool { return c.Dir == dir.Dir && c.State == logState })
 		if !found {
 			return answer{}, nil
 		}

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -25,8 +26,8 @@ type Log struct {
 	part *logdir.Partition
 	// Gaps means that offsets may be missing, as in a compacted log.
 	Gaps  bool
-	copy  *incident.Copy // nil: not analysed
-	state replica.State  // "": see State
+	copy  *model.Copy   // nil: not analysed
+	state replica.State // "": see State
 }
 
 // AtSegment is the same log at another segment.
@@ -37,7 +38,7 @@ func (l *Log) AtSegment(i int) *Log {
 }
 
 // LogOf returns the log of a copy, or nil if it has no segments.
-func LogOf(p *incident.Partition, c *incident.Copy) *Log {
+func LogOf(p *model.Partition, c *model.Copy) *Log {
 	if c.Log == nil || c.Log.Partition == nil || len(c.Log.Segments) == 0 {
 		return nil
 	}
@@ -86,7 +87,7 @@ func (l *Log) Place() jsonline.Place {
 	return jsonline.Place{
 		Partition: jsonline.Text(words.If(l.part.Partition >= 0, l.part.Name(), "")),
 		TopicID:   jsonline.Text(words.If(l.part.HasTopicID, l.part.TopicID.String(), "")),
-		Broker:    jsonline.BrokerOf(incident.BrokerRef{ID: broker.ID, Known: broker.IDKnown, Name: broker.String()}),
+		Broker:    jsonline.BrokerOf(model.BrokerRef{ID: broker.ID, Known: broker.IDKnown, Name: broker.String()}),
 		File:      l.File().Path,
 	}
 }
@@ -132,7 +133,7 @@ func (RecordsRoute) IsRoute() {}
 // reader returns the log for use in a task, which shows its progress under label.
 func (l *Log) reader(ctx context.Context, label string) logseek.Log {
 	log := l.Log
-	log.ReadAhead = incident.CoresToSpare()
+	log.ReadAhead = reader.CoresToSpare()
 	log.Progress = func(total int64) func(int64) { return ui.Progress(ctx, label, total, true) }
 	return log
 }
@@ -153,7 +154,7 @@ func SnapshotLog(part *logdir.Partition, f *logdir.File) *Log {
 }
 
 // LogOfFile returns the log that a .log file belongs to. It prefers the copy's log if the file is one of its segments.
-func LogOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File) *Log {
+func LogOfFile(p *model.Partition, c *model.Copy, part *logdir.Partition, f *logdir.File) *Log {
 	if c != nil {
 		return cmp.Or(LogOf(p, c).atFile(f), LogContaining(part, f))
 	}

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/aligned"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -52,7 +52,7 @@ func (s *diffScreen) Title() string {
 }
 
 // copyOn returns the copy on the left (0) or the right (1) side.
-func (s *diffScreen) copyOn(side int) *incident.Copy { return s.Result.Copies[s.pair[side]] }
+func (s *diffScreen) copyOn(side int) *model.Copy { return s.Result.Copies[s.pair[side]] }
 
 func (s *diffScreen) Command() string { return s.CommandFor("diff") }
 
@@ -74,7 +74,7 @@ const toggleBatches, moreContext, lessContext ui.Intent = "batches", "more-conte
 
 func (s *diffScreen) Start() ui.Task {
 	s.src, s.none = nil, ""
-	return s.Load(func(*incident.Partition) ui.Task { return s.compare() })
+	return s.Load(func(*model.Partition) ui.Task { return s.compare() })
 }
 
 func (s *diffScreen) Waiting() string {
@@ -187,7 +187,7 @@ func (s *diffScreen) nextPair(ctl ui.Control) {
 }
 
 // openRow opens the row's batch or record on the chosen side, else on the other.
-func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl ui.Control) {
+func (s *diffScreen) openRow(open func(*model.Copy, int64, ui.Control), ctl ui.Control) {
 	r := s.window.Current()
 	if r == nil {
 		return

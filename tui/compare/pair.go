@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/aligned"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
@@ -21,9 +21,9 @@ import (
 func (s *diffScreen) choosePair() string {
 	if s.brokers[0] != "" {
 		for i, name := range s.brokers {
-			k := slices.IndexFunc(s.Result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && c.Readable() && c.State == replica.Live })
+			k := slices.IndexFunc(s.Result.Copies, func(c *model.Copy) bool { return c.Broker.Name == name && c.Readable() && c.State == replica.Live })
 			if k < 0 {
-				k = slices.IndexFunc(s.Result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && c.Readable() })
+				k = slices.IndexFunc(s.Result.Copies, func(c *model.Copy) bool { return c.Broker.Name == name && c.Readable() })
 			}
 			if k < 0 {
 				s.pair = [2]int{-1, -1}
@@ -138,7 +138,7 @@ func (s *diffScreen) compare() ui.Task {
 	}, s.begin)
 }
 
-func hunkOf(d *diff.Divergence, a, b *incident.Copy) aligned.Hunk {
+func hunkOf(d *diff.Divergence, a, b *model.Copy) aligned.Hunk {
 	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Broker.Label()), narrate.SideText(&d.Sides[0]), words.Capital(b.Broker.Label()), narrate.SideText(&d.Sides[1]))
 	if d.Sides[1].From >= d.Sides[1].To {
 		text += " there"

@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/epochfile"
 	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
@@ -25,7 +26,7 @@ import (
 type epochFile struct {
 	*ui.List
 	directory
-	plan *repair.EpochPlan // nil if the file cannot be regenerated
+	plan *epochfile.EpochPlan // nil if the file cannot be regenerated
 }
 
 func newEpochFile(d directory) ui.Screen { return &epochFile{List: ui.NewList(1), directory: d} }
@@ -33,7 +34,7 @@ func newEpochFile(d directory) ui.Screen { return &epochFile{List: ui.NewList(1)
 // epochComparison is the result of comparing the file with the batches.
 type epochComparison struct {
 	rows []epochRow
-	plan *repair.EpochPlan
+	plan *epochfile.EpochPlan
 	// notes appear above the table. remarks belong to no single epoch, so they follow the details of every epoch.
 	notes, remarks narrate.Lines
 }
@@ -108,7 +109,7 @@ func (s *epochFile) showPlan(ctl ui.Control) {
 func (s *epochFile) Start() ui.Task {
 	s.Wait("Comparing the file with the batches")
 	p, c, part := s.p, s.c, s.part
-	analyse := func(context.Context) (*incident.Partition, error) {
+	analyse := func(context.Context) (*model.Partition, error) {
 		return nil, errors.New("the leader epochs are unknown because this partition was not analysed")
 	}
 	if index := s.w.IndexOfDir(part); index >= 0 {
@@ -149,19 +150,19 @@ func (t *epochComparison) details(row int) (d narrate.Lines) {
 }
 
 // compareEpochs compares the file with the batches and plans its regeneration.
-func compareEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy) (*epochComparison, error) {
+func compareEpochs(ctx context.Context, p *model.Partition, c *model.Copy) (*epochComparison, error) {
 	if c.Err != nil {
 		return nil, c.Err
 	}
 	all := p.Epochs()
-	i := slices.IndexFunc(all.Copies, func(e incident.CopyEpochs) bool { return e.Copy == c })
+	i := slices.IndexFunc(all.Copies, func(e model.CopyEpochs) bool { return e.Copy == c })
 	if k := slices.IndexFunc(all.Errors, func(e logdir.PathError) bool { return e.Path == c.Dir }); i < 0 && k >= 0 {
 		return nil, all.Errors[k]
 	} else if i < 0 {
 		return nil, fmt.Errorf("%s: the broker no longer uses these segments, so no leader-epoch-checkpoint describes them", c.Dir)
 	}
 	t, e, why := &epochComparison{}, &all.Copies[i], errors.New("no broker loads this directory")
-	if repair.Regenerates(c) {
+	if epochfile.Regenerates(c) {
 		t.plan, why = repair.PlanEpochs(ctx, p, c, repair.EpochOptions{})
 	}
 	switch {
@@ -183,7 +184,7 @@ func compareEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy)
 }
 
 // buildRows creates one row for each epoch that occurs in the batches, the file or the plan.
-func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
+func (t *epochComparison) buildRows(e *model.CopyEpochs) {
 	at := func(n int32) *epochRow {
 		for i := range t.rows {
 			if t.rows[i].epoch == n {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/metalog"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
@@ -18,8 +18,8 @@ import (
 // directory is a partition directory. p and c are its analysis, and nil if it has none yet.
 type directory struct {
 	w    *state.Session
-	p    *incident.Partition
-	c    *incident.Copy
+	p    *model.Partition
+	c    *model.Copy
 	part *logdir.Partition
 }
 
@@ -94,12 +94,12 @@ func (d directory) open(f *logdir.File, position int64) ui.Screen {
 }
 
 // OpenSegments returns the table of the segments and other files of a copy that has been read.
-func OpenSegments(w *state.Session, p *incident.Partition, c *incident.Copy) ui.Screen {
+func OpenSegments(w *state.Session, p *model.Partition, c *model.Copy) ui.Screen {
 	return newSegments(directory{w, p, c, c.Log.Partition})
 }
 
 // OpenCopy opens the segments of a copy, or says why it cannot. c may be nil.
-func OpenCopy(w *state.Session, p *incident.Partition, c *incident.Copy, ctl ui.Control) {
+func OpenCopy(w *state.Session, p *model.Partition, c *model.Copy, ctl ui.Control) {
 	switch {
 	case c != nil && c.Log != nil && c.Log.Partition != nil: // the files can be listed even after an error
 		ctl.Push(OpenSegments(w, p, c))

@@ -12,6 +12,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Evidence is what is known about a log apart from its survey.
@@ -141,9 +142,9 @@ func (e *Evidence) checked(bytes extent) spans {
 }
 
 // listed returns the first anomalies of a kind, and how many more there are if the analysis has not stored them all.
-func (e *Evidence) listed(kind replica.AnomalyKind) (first []replica.Anomaly, more int) {
+func (e *Evidence) listed(kind anomaly.Kind) (first []anomaly.Anomaly, more int) {
 	all := &e.Analysed.Anomalies
-	stored := lists.Filter(all.Kept, func(a replica.Anomaly) bool { return a.Kind == kind })
+	stored := lists.Filter(all.Kept, func(a anomaly.Anomaly) bool { return a.Kind == kind })
 	if len(stored) == 0 || len(stored) >= all.Counts[kind] {
 		return stored, 0
 	}
@@ -156,7 +157,7 @@ func (e *Evidence) furtherGaps() []Event {
 	if e.Analysed == nil {
 		return nil
 	}
-	listed, more := e.listed(replica.Gap)
+	listed, more := e.listed(anomaly.Gap)
 	if more == 0 {
 		return nil
 	}

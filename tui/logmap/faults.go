@@ -2,7 +2,7 @@ package logmap
 
 import (
 	"kafsck/internal/answer/narrate"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
@@ -16,33 +16,33 @@ var goesBack = faultName{"offsets that go backwards", narrate.LevelDamage}
 
 // faultNames has the anomalies that the map shows as damage. The end of a log is often torn or zero after a kill, so the
 // verdict decides whether that matters.
-var faultNames = map[replica.AnomalyKind]faultName{
-	replica.BadChecksum:      {"damaged batch", narrate.LevelDamage},
-	replica.JunkBytes:        {"junk", narrate.LevelDamage},
-	replica.ZeroHole:         {"zeros in place of batches", narrate.LevelDamage},
-	replica.ZeroTail:         {"zeros", narrate.LevelWarning},
-	replica.TornTail:         {"torn batch", narrate.LevelWarning},
-	replica.EmbeddedBatch:    {"embedded batch", narrate.LevelWarning},
-	replica.BaseOutOfLine:    {"batch with a wrong base offset", narrate.LevelDamage},
-	replica.EpochOutOfLine:   {"batch with a wrong leader epoch", narrate.LevelDamage},
-	replica.Backwards:        goesBack,
-	replica.BelowSegment:     {"batch below its segment's offset", narrate.LevelDamage},
-	replica.HeaderImpossible: {"batch with an impossible header", narrate.LevelDamage},
-	replica.RecordInvalid:    {"batch with invalid records", narrate.LevelDamage},
-	replica.CodecUnknown:     {"batch with an unknown codec", narrate.LevelDamage},
+var faultNames = map[anomaly.Kind]faultName{
+	anomaly.BadChecksum:      {"damaged batch", narrate.LevelDamage},
+	anomaly.JunkBytes:        {"junk", narrate.LevelDamage},
+	anomaly.ZeroHole:         {"zeros in place of batches", narrate.LevelDamage},
+	anomaly.ZeroTail:         {"zeros", narrate.LevelWarning},
+	anomaly.TornTail:         {"torn batch", narrate.LevelWarning},
+	anomaly.EmbeddedBatch:    {"embedded batch", narrate.LevelWarning},
+	anomaly.BaseOutOfLine:    {"batch with a wrong base offset", narrate.LevelDamage},
+	anomaly.EpochOutOfLine:   {"batch with a wrong leader epoch", narrate.LevelDamage},
+	anomaly.Backwards:        goesBack,
+	anomaly.BelowSegment:     {"batch below its segment's offset", narrate.LevelDamage},
+	anomaly.HeaderImpossible: {"batch with an impossible header", narrate.LevelDamage},
+	anomaly.RecordInvalid:    {"batch with invalid records", narrate.LevelDamage},
+	anomaly.CodecUnknown:     {"batch with an unknown codec", narrate.LevelDamage},
 }
 
 // kindOfFault classifies a frame that is no intact batch.
-func kindOfFault(f *segment.Frame) replica.AnomalyKind {
+func kindOfFault(f *segment.Frame) anomaly.Kind {
 	switch f.Kind {
 	case segment.Zeros:
-		return replica.ZeroTail
+		return anomaly.ZeroTail
 	case segment.Torn:
-		return replica.TornTail
+		return anomaly.TornTail
 	case segment.Junk:
-		return replica.JunkBytes
+		return anomaly.JunkBytes
 	case segment.Embedded:
-		return replica.EmbeddedBatch
+		return anomaly.EmbeddedBatch
 	}
-	return replica.BadChecksum
+	return anomaly.BadChecksum
 }

@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/visibility"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Limits are the offsets that bound what consumers get of a log. The zero value has none.
@@ -15,7 +16,7 @@ type Limits struct {
 	// LogStart is the first offset that is not deleted. The records from there to InDoubtBelow may be deleted too.
 	LogStart, InDoubtBelow int64
 	// Open are the transactions without a marker, oldest first. read_committed consumers wait at OpenFrom.
-	Open     []replica.Transaction
+	Open     []transactions.Transaction
 	OpenFrom int64
 	// Watermark is the checkpointed high watermark, or nil.
 	Watermark *int64

@@ -17,6 +17,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 	"kafsck/tui/ui"
 )
 
@@ -303,7 +304,7 @@ func TestElectionOfAnEpoch(t *testing.T) {
 }
 
 func TestOpenTransactionsAndTheLastStableOffset(t *testing.T) {
-	open := []replica.Transaction{{ProducerID: 7}, {ProducerID: 8}}
+	open := []transactions.Transaction{{ProducerID: 7}, {ProducerID: 8}}
 	for want, l := range map[string]Limits{
 		"the last stable offset is 10: producer 7 has an open transaction":                 {Open: open[:1], OpenFrom: 10},
 		"the last stable offset is 10: producer 7 has an open transaction; 1 more is open": {Open: open, OpenFrom: 10, Watermark: new(int64(10))},

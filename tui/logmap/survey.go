@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )
 
@@ -160,7 +160,7 @@ func (w *Walk) AddUndecodable(inSegment int, f *segment.Frame) {
 		b := stretchOfFrame(0, f)
 		offsets = span{b.from.offset, b.to.offset}
 	}
-	e := damageEvent(faultNames[replica.RecordInvalid], inSegment, span{f.Pos, f.End()}, offsets)
+	e := damageEvent(faultNames[anomaly.RecordInvalid], inSegment, span{f.Pos, f.End()}, offsets)
 	e.isInRecords = true
 	w.survey.lock.Lock()
 	defer w.survey.lock.Unlock()

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/tui/files"
@@ -136,7 +136,7 @@ func (s *findingsScreen) openFinding(row int, ctl ui.Control) {
 		open(f)
 		return
 	}
-	ctl.Run(ui.Then(s.w.Analyse(int(ref.Part), nil), func(p *incident.Partition) ui.Task {
+	ctl.Run(ui.Then(s.w.Analyse(int(ref.Part), nil), func(p *model.Partition) ui.Task {
 		s.w.Cache(int(ref.Part), p)
 		open(ref.FindIn(p.Findings))
 		return nil

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -15,7 +15,7 @@ import (
 )
 
 // lanesOf returns one bar for each copy of a partition.
-func lanesOf(p *incident.Partition) []lane {
+func lanesOf(p *model.Partition) []lane {
 	lanes, class := make([]lane, len(p.Copies)), new(verdict.Case).Add(p).Class
 	for i, c := range p.Copies {
 		l := &lanes[i]
@@ -54,7 +54,7 @@ func lanesOf(p *incident.Partition) []lane {
 }
 
 // replicaSentence says in one line what a copy has of the lost records, or else which offsets it has.
-func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Status) string {
+func replicaSentence(p *model.Partition, c *model.Copy, status *state.Status) string {
 	name := words.Capital(state.CopyLabel(p, c))
 	lost, held := verdict.Total(p.Topic, p.Losses).Lost(), verdict.Total(p.Topic, status.Held).Lost()
 	ranges := narrate.CountedRanges(status.Held)
@@ -67,7 +67,7 @@ func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Stat
 	case status.Holding == state.HoldsSome:
 		return fmt.Sprintf("%s holds %s of the %s missing records: %s.", name, count(held), count(lost), ranges.Where())
 	case status.Holding == state.Lacks:
-		var holders []incident.BrokerRef
+		var holders []model.BrokerRef
 		for _, part := range verdict.Parts(p) {
 			holders = verdict.Union(holders, part.Totals.Holders...)
 		}
@@ -82,14 +82,14 @@ func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Stat
 }
 
 // markDivergences marks forks and other differences on both sides.
-func markDivergences(p *incident.Partition, lanes []lane) {
+func markDivergences(p *model.Partition, lanes []lane) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
 		if d.Kind == diff.Compaction || d.CopiedLater {
 			continue
 		}
 		fork := d.Kind == diff.EpochFork || d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict
-		for side, c := range []*incident.Copy{d.A, d.B} {
+		for side, c := range []*model.Copy{d.A, d.B} {
 			k := slices.Index(p.Copies, c)
 			if k < 0 {
 				continue
@@ -119,14 +119,14 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 }
 
 // markLosses marks each loss on the copies that hold it, else on the leader.
-func markLosses(p *incident.Partition, lanes []lane) {
-	var losses []*incident.Loss
+func markLosses(p *model.Partition, lanes []lane) {
+	var losses []*model.Loss
 	for i := range p.Losses {
 		if l := &p.Losses[i]; l.From != nil && l.Counts() {
 			losses = append(losses, l)
 		}
 	}
-	slices.SortStableFunc(losses, func(a, b *incident.Loss) int { return cmp.Compare(*a.From, *b.From) })
+	slices.SortStableFunc(losses, func(a, b *model.Loss) int { return cmp.Compare(*a.From, *b.From) })
 	for i, l := range losses {
 		to := *l.From + 1
 		if l.To != nil {

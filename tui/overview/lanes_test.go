@@ -7,18 +7,19 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/replica"
 	"kafsck/tui/state"
 )
 
 func TestSeveralLossesAreNumbered(t *testing.T) {
-	loss := func(from, to int64) incident.Loss {
-		return incident.Loss{From: &from, To: &to, ToExact: true, Committed: commitment.Yes}
+	loss := func(from, to int64) model.Loss {
+		return model.Loss{From: &from, To: &to, ToExact: true, Committed: commitment.Yes}
 	}
-	marks := func(losses ...incident.Loss) (texts []string) {
+	marks := func(losses ...model.Loss) (texts []string) {
 		lanes := make([]lane, 1)
-		markLosses(&incident.Partition{Copies: []*incident.Copy{{Log: &replica.Log{}}}, Losses: losses}, lanes)
+		markLosses(&model.Partition{Copies: []*model.Copy{{Log: &replica.Log{}}}, Losses: losses}, lanes)
 		for _, m := range lanes[0].marks {
 			texts = append(texts, strings.TrimSuffix(m.text, ", which no copy here has"))
 		}

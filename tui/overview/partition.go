@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -39,7 +39,7 @@ type stop struct {
 
 // NewPartition shows the replicas of a partition side by side.
 func NewPartition(w *state.Session, r state.ScreenRoute) ui.Screen {
-	return &partitionScreen{Subject: state.Subject{Session: w, Index: r.Partition}, Table: ui.NewTable(copyRows(w, &incident.Partition{}, nil), 1), chart: scale{room: 60}}
+	return &partitionScreen{Subject: state.Subject{Session: w, Index: r.Partition}, Table: ui.NewTable(copyRows(w, &model.Partition{}, nil), 1), chart: scale{room: 60}}
 }
 
 func (s *partitionScreen) Title() string   { return s.Name() }
@@ -73,7 +73,7 @@ func (s *partitionScreen) Waiting() string {
 }
 
 // show builds the chart and the table from the analysed partition.
-func (s *partitionScreen) show(p *incident.Partition) ui.Task {
+func (s *partitionScreen) show(p *model.Partition) ui.Task {
 	s.lanes = lanesOf(p)
 	s.whole = scale{low: 0, high: 1}
 	first := true
@@ -180,7 +180,7 @@ func (s *partitionScreen) toStop(step int, ctl ui.Control) {
 }
 
 // copy returns the selected replica, or nil.
-func (s *partitionScreen) copy() *incident.Copy {
+func (s *partitionScreen) copy() *model.Copy {
 	if r := s.Row(); s.Result != nil && r >= 0 && r < len(s.Result.Copies) {
 		return s.Result.Copies[r]
 	}
@@ -188,7 +188,7 @@ func (s *partitionScreen) copy() *incident.Copy {
 }
 
 // atCursor returns the action that opens the offset under the cursor in the selected replica.
-func (s *partitionScreen) atCursor(open func(*incident.Copy, int64, ui.Control)) func(ui.Control) {
+func (s *partitionScreen) atCursor(open func(*model.Copy, int64, ui.Control)) func(ui.Control) {
 	return func(ctl ui.Control) {
 		c := s.copy()
 		switch {

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -164,8 +165,8 @@ const fewBrokers = 8
 
 // partitionRows lists partitions with what is known of them so far.
 func partitionRows(w *state.Session, indexes []int) *ui.Rows {
-	all, parts, present := w.Refs, make([]*state.Summary, len(indexes)), map[incident.BrokerRef]bool{}
-	ref := func(i int) *incident.Ref { return &all[indexes[i]] }
+	all, parts, present := w.Refs, make([]*state.Summary, len(indexes)), map[model.BrokerRef]bool{}
+	ref := func(i int) *reader.Ref { return &all[indexes[i]] }
 	for i, index := range indexes {
 		parts[i] = w.Summaries[index] // summaries are replaced, never changed
 		for _, b := range ref(i).Brokers {
@@ -225,7 +226,7 @@ func needsAttention(s *state.Summary) bool {
 }
 
 // replicaColumn shows the state of each partition on one broker.
-func replicaColumn(b incident.BrokerRef, parts []*state.Summary, wide bool) ui.Column {
+func replicaColumn(b model.BrokerRef, parts []*state.Summary, wide bool) ui.Column {
 	levelAt := func(i int) narrate.Level {
 		if c := parts[i].Cell(b.Name); c != nil {
 			return c.Level
@@ -296,7 +297,7 @@ func leaderCell(s *state.Summary) string {
 	return words.If(s.Leader == "", "none", s.Leader+words.If(s.Guess, " (guess)", ""))
 }
 
-func summaryJSON(ref *incident.Ref, s *state.Summary) any {
+func summaryJSON(ref *reader.Ref, s *state.Summary) any {
 	if s == nil {
 		return map[string]any{"partition": ref.Name, "topicId": jsonline.Text(ref.TopicID), "pending": true}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/tui/state"
@@ -13,7 +13,7 @@ import (
 )
 
 // copyRows lists the copies of a partition.
-func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
+func copyRows(w *state.Session, p *model.Partition, lanes []lane) *ui.Rows {
 	list, worst := p.Copies, make([]string, len(p.Copies))
 	for i, c := range list {
 		if f := lanes[i].status.Worst; c.Err != nil {
@@ -35,7 +35,7 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 		Path:     func(i int) string { return w.Quoted(list[i].Dir) },
 		JSON:     func(i int) any { return jsonline.ReplicaOf(p, list[i]) },
 		Columns: slices.Concat([]ui.Column{
-			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Broker }),
+			state.BrokerColumn(func(i int) model.BrokerRef { return list[i].Broker }),
 			ui.TextColumn("state", 0, func(i int) string { return string(list[i].State) }).ShownAs(func(i int) string { return state.Role(p, list[i]) }),
 		}, ui.AllUnless(func(i int) bool { return !list[i].Readable() }, "?",
 			ui.IntColumn("log start", func(i int) int64 { return list[i].Log.LogStartOffset }),

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -211,6 +211,6 @@ func topicRows(w *state.Session, topics []*state.Topic) *ui.Rows {
 }
 
 // brokersCell names brokers briefly: "brokers 1, 3".
-func brokersCell(brokers []incident.BrokerRef) string {
+func brokersCell(brokers []model.BrokerRef) string {
 	return cmp.Or(words.Prefixed(words.Plural(len(brokers), "broker ", "brokers "), state.BrokerNames(brokers)), "none")
 }

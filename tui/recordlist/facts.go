@@ -3,7 +3,7 @@ package recordlist
 import (
 	"context"
 
-	"kafsck/incident"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/absence"
 	"kafsck/internal/answer/record"
 	"kafsck/internal/logs/records"
@@ -89,7 +89,7 @@ func (s *source) lookUp(ctx context.Context, r *records.Record) (visibility.Fact
 		if err != nil {
 			return visibility.WithoutLog(r), err
 		}
-		hanging := s.partition.inc.TransactionJudge(incident.TransactionOptions{}).HangingIn(ctx, p, c)
+		hanging := s.partition.inc.TransactionJudge(txns.TransactionOptions{}).HangingIn(ctx, p, c)
 		s.lookup = visibility.NewLookup(c.Log, p.Served(), hanging, p.Compacted() || c.Log.Sparse)
 	}
 	return s.lookup.Of(ctx, r)

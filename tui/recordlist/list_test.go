@@ -14,7 +14,9 @@ import (
 	"kafsck/broker"
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/incident/txns"
 	"kafsck/internal/logs/logseek"
+	"kafsck/internal/logs/visibility"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/tui/state"
@@ -76,7 +78,7 @@ func eachLog(t *testing.T, w *state.Session, test func(*source, []export.Record)
 			if err != nil {
 				t.Fatal(err)
 			}
-			all := export.Source{Log: c.Log, To: math.MaxInt64, Compacted: result.Compacted() || c.Log.Sparse, Hanging: p.inc.TransactionJudge(incident.TransactionOptions{}).HangingIn(t.Context(), result, c)}
+			all := export.Source{Log: c.Log, To: math.MaxInt64, Compacted: result.Compacted() || c.Log.Sparse, Hanging: p.inc.TransactionJudge(txns.TransactionOptions{}).HangingIn(t.Context(), result, c)}
 			var records []export.Record
 			for r, err := range all.Records(t.Context()) {
 				if err != nil {
@@ -122,7 +124,7 @@ func sameRow(a, b *row) bool { return a.id() == b.id() }
 
 // A list has the records and the transaction states of the export, in both directions and from any offset.
 func TestListAgreesWithExport(t *testing.T) {
-	states := map[export.TransactionState]int{}
+	states := map[visibility.TransactionState]int{}
 	for _, stage := range stages() {
 		eachLog(t, analysed(t, stage), func(log *source, want []export.Record) {
 			list := sources{log}
@@ -150,7 +152,7 @@ func TestListAgreesWithExport(t *testing.T) {
 			}
 		})
 	}
-	if states[export.Aborted] == 0 || states[export.Committed] == 0 || states[export.Open] == 0 {
+	if states[visibility.Aborted] == 0 || states[visibility.Committed] == 0 || states[visibility.Open] == 0 {
 		t.Errorf("not every state was met: %v", states)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
@@ -38,7 +38,7 @@ func (s *listScreen) toSibling(at, step int, ctl ui.Control) {
 		return
 	}
 	subject := &state.Subject{Session: s.session, Index: s.siblings[at]}
-	ctl.Run(subject.Load(func(p *incident.Partition) ui.Task {
+	ctl.Run(subject.Load(func(p *model.Partition) ui.Task {
 		c := p.Ruling.LeaderCopy
 		if c == nil && len(p.Copies) > 0 {
 			c = p.Copies[0]

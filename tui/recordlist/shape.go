@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
@@ -24,8 +24,8 @@ const mapFrom = 12
 type shape struct {
 	exploring, explored bool
 	isAnalysing         bool
-	analysis            *incident.Partition // the most complete one so far, or nil
-	around              *logdir.Partition   // the directory of named segments, or nil
+	analysis            *model.Partition  // the most complete one so far, or nil
+	around              *logdir.Partition // the directory of named segments, or nil
 
 	evidence *logmap.Evidence // nil if it is out of date
 	current  *logmap.Map
@@ -40,7 +40,7 @@ type (
 	}
 	analysedLog struct {
 		log       *source
-		partition *incident.Partition // nil if it could not be read
+		partition *model.Partition // nil if it could not be read
 	}
 )
 
@@ -97,7 +97,7 @@ func (s *listScreen) findAnalysis(log *source, ctl ui.Control) {
 }
 
 // take keeps an analysis, unless it is nil or has read less than the present one.
-func (s *shape) take(p *incident.Partition) {
+func (s *shape) take(p *model.Partition) {
 	if p == nil || p == s.analysis {
 		return
 	}
@@ -149,10 +149,10 @@ func (s *source) logMap() *logmap.Map {
 }
 
 // evidenceOf takes nil for a partition whose analysis is not at hand. Its summary still has the losses that a copy holds.
-func evidenceOf(log *source, p *incident.Partition) *logmap.Evidence {
+func evidenceOf(log *source, p *model.Partition) *logmap.Evidence {
 	e := &logmap.Evidence{Dir: log.log.Dir(), Around: log.shape.around, State: log.state}
 	var served visibility.Served
-	addLoss := func(from, to int64, copies []incident.CopyRef) {
+	addLoss := func(from, to int64, copies []model.CopyRef) {
 		lost := logmap.LostRange{From: from, To: to, IsHeld: slices.ContainsFunc(copies, log.is)}
 		for _, c := range copies {
 			lost.Holders = lists.AppendNew(lost.Holders, c.Broker.Name)
@@ -163,7 +163,7 @@ func evidenceOf(log *source, p *incident.Partition) *logmap.Evidence {
 	case p != nil:
 		served = p.Served()
 		e.Changes = p.Changes
-		for l := range incident.Pieces(p.Losses) {
+		for l := range model.Pieces(p.Losses) {
 			switch {
 			case !l.Counts() || l.From == nil:
 			case l.To == nil:

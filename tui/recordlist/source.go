@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/record"
 	"kafsck/internal/base/lists"
@@ -50,14 +52,14 @@ type source struct {
 // partition holds what a task needs to know about one entry of Session.Refs.
 type partition struct {
 	index    int
-	ref      incident.Ref
+	ref      reader.Ref
 	lost     []state.LostRange
 	inc      *incident.Incident
 	decoders record.Decoders
 
 	lock     sync.Mutex
-	analysed *incident.Partition
-	analyse  func(context.Context) (*incident.Partition, error)
+	analysed *model.Partition
+	analyse  func(context.Context) (*model.Partition, error)
 }
 
 func newPartition(w *state.Session, index int) *partition {
@@ -151,7 +153,7 @@ func newSource(p *partition, log *batches.Log, logState replica.State, decoders 
 func (s *source) id() string { return s.log.Segments[0].Log.Path }
 
 // is reports whether ref, from a loss, refers to this log. A loss names a copy by its directory or its first file.
-func (s *source) is(ref incident.CopyRef) bool {
+func (s *source) is(ref model.CopyRef) bool {
 	return ref.State == s.state && (ref.File == s.log.Dir().Dir || ref.File == s.id())
 }
 
@@ -198,7 +200,7 @@ func (s *source) label() string {
 var errNotAnalysed = errors.New("the analysis could not read this log")
 
 // analysed returns the log's partition and copy, analysing them on the first call.
-func (s *source) analysed(ctx context.Context) (*incident.Partition, *incident.Copy, error) {
+func (s *source) analysed(ctx context.Context) (*model.Partition, *model.Copy, error) {
 	p := s.partition
 	if p == nil {
 		return nil, nil, errNotAnalysed

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/replica"
@@ -30,18 +30,18 @@ type Status struct {
 	Level   narrate.Level
 	Holding Holding
 	// Held are the lost ranges that the copy has.
-	Held []incident.Loss
+	Held []model.Loss
 	// Worst is the copy's worst finding, or nil.
 	Worst *finding.Finding
 }
 
 // StatusOf describes a copy of a partition whose verdict has the given class.
-func StatusOf(p *incident.Partition, class verdict.Class, c *incident.Copy) Status {
+func StatusOf(p *model.Partition, class verdict.Class, c *model.Copy) Status {
 	if c.Err != nil {
 		return Status{Level: narrate.LevelUnread}
 	}
 	s := Status{Level: narrate.LevelOK}
-	s.Held, s.Holding = holding(p, func(ref *incident.CopyRef) bool { return CopyOf(p, ref) == c })
+	s.Held, s.Holding = holding(p, func(ref *model.CopyRef) bool { return CopyOf(p, ref) == c })
 	if s.Holding == Lacks && !isReplica(c) {
 		s.Holding = NothingLost // files that were set aside are not expected to have the records
 	}
@@ -59,7 +59,7 @@ func StatusOf(p *incident.Partition, class verdict.Class, c *incident.Copy) Stat
 			s.Level = max(s.Level, min(narrate.LevelOf(f.Severity), worst))
 		}
 	}
-	diverges := slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.B == c && verdict.Matters(&d) })
+	diverges := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.B == c && verdict.Matters(&d) })
 	switch {
 	case s.Holding == Lacks:
 		s.Level = max(s.Level, narrate.ClassLevel(verdict.Parts(p)[0].Class))
@@ -70,14 +70,14 @@ func StatusOf(p *incident.Partition, class verdict.Class, c *incident.Copy) Stat
 }
 
 // holding returns the lost ranges held by any copy for which has returns true.
-func holding(p *incident.Partition, has func(*incident.CopyRef) bool) (held []incident.Loss, h Holding) {
+func holding(p *model.Partition, has func(*model.CopyRef) bool) (held []model.Loss, h Holding) {
 	all := 0
-	for l := range incident.Pieces(p.Losses) {
+	for l := range model.Pieces(p.Losses) {
 		if !l.Counts() {
 			continue
 		}
 		all++
-		if slices.ContainsFunc(l.Copies, func(ref incident.CopyRef) bool { return has(&ref) }) {
+		if slices.ContainsFunc(l.Copies, func(ref model.CopyRef) bool { return has(&ref) }) {
 			held = append(held, *l)
 		}
 	}
@@ -93,10 +93,10 @@ func holding(p *incident.Partition, has func(*incident.CopyRef) bool) (held []in
 }
 
 // isReplica reports whether the broker would load this copy when it starts.
-func isReplica(c *incident.Copy) bool { return c.State == replica.Live && !c.Extra }
+func isReplica(c *model.Copy) bool { return c.State == replica.Live && !c.Extra }
 
 // concerns reports whether a finding is about a copy.
-func concerns(f *finding.Finding, c *incident.Copy) bool {
+func concerns(f *finding.Finding, c *model.Copy) bool {
 	if f.At.Broker != c.Broker.Name {
 		return false
 	}
@@ -108,7 +108,7 @@ func concerns(f *finding.Finding, c *incident.Copy) bool {
 }
 
 // Role says what a copy is to its partition: leader, follower, or how it was set aside.
-func Role(p *incident.Partition, c *incident.Copy) string {
+func Role(p *model.Partition, c *model.Copy) string {
 	switch {
 	case c.State != replica.Live:
 		return SetAside(c.State)
@@ -131,7 +131,7 @@ func SetAside(s replica.State) string {
 }
 
 // CopyLabel names a copy: "broker 1", "broker 2 (leader)" or "broker 3 (.deleted files)".
-func CopyLabel(p *incident.Partition, c *incident.Copy) string {
+func CopyLabel(p *model.Partition, c *model.Copy) string {
 	label := c.Broker.Name
 	if c.Broker.Known {
 		label = "broker " + label

@@ -7,6 +7,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/record"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
@@ -14,7 +16,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/ownlog"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/tui/ui"
 )
 
@@ -25,7 +27,7 @@ type results struct {
 	analysed     int
 	overall      verdict.Case      // still open
 	nodeFindings []finding.Finding // those that belong to no partition
-	trial        *repair.Plan      // nil unless a full pass has tried a repair
+	trial        *plan.Plan        // nil unless a full pass has tried a repair
 	Findings     []*FindingRef     // in the order of analysis
 	worst        *finding.Finding  // the first finding of the worst severity below a loss, as the verdict's example
 	keptBytes    int               // memory used by the findings that are kept in full
@@ -37,8 +39,8 @@ type results struct {
 // OpenedCase is the first result of Load: the inputs are open, but nothing is analysed yet.
 type OpenedCase struct {
 	Source  *Source
-	Refs    []incident.Ref
-	Brokers []incident.BrokerRef
+	Refs    []reader.Ref
+	Brokers []model.BrokerRef
 	copied  map[string]string // see record.Decoders
 }
 
@@ -50,7 +52,7 @@ type analysisDone struct {
 	errors   []logdir.PathError // failed reads that belong to no partition
 	findings []finding.Finding  // findings that only show across all partitions
 	verdict  verdict.Case
-	trial    *repair.Plan
+	trial    *plan.Plan
 }
 
 // pass says how the partitions are read.

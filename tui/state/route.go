@@ -1,7 +1,7 @@
 package state
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internaltopic"
 	"kafsck/tui/ui"
 )
@@ -30,7 +30,7 @@ type (
 	ScreenRoute struct {
 		Screen    ScreenName
 		Partition int
-		Copy      *incident.Copy
+		Copy      *model.Copy
 		Brokers   [2]string // names of the brokers to compare
 		// Log and Offset, if set, name a record to compare with the leader's; see CopyNamed.
 		Log    string
@@ -39,8 +39,8 @@ type (
 	// OffsetRoute leads to the batch that holds an offset, or to the list of records there. For the
 	// list, an offset of -1 means the start of the log.
 	OffsetRoute struct {
-		Partition *incident.Partition
-		Copy      *incident.Copy
+		Partition *model.Partition
+		Copy      *model.Copy
 		Offset    int64
 		Records   bool
 	}
@@ -89,7 +89,7 @@ var linkKeys = map[ScreenName]ui.Binding{
 }
 
 // Links returns the keys that open other screens of this partition. selected may be nil.
-func (a *Subject) Links(selected *incident.Copy, screens ...ScreenName) (out []ui.Binding) {
+func (a *Subject) Links(selected *model.Copy, screens ...ScreenName) (out []ui.Binding) {
 	for _, name := range screens {
 		b := linkKeys[name]
 		b.Intent, b.Route = ui.Intent(name), ScreenRoute{Screen: name, Partition: a.Index, Copy: selected}

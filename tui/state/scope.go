@@ -3,7 +3,7 @@ package state
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 )
@@ -59,12 +59,12 @@ func (w *Session) Flags(s Scope) []string {
 // LostRange is the offsets [From, To) that the leader lacks. Each of Copies has all their records.
 type LostRange struct {
 	From, To int64
-	Copies   []incident.CopyRef
+	Copies   []model.CopyRef
 }
 
 // lostRanges returns the lost ranges of a partition that some copy still has.
-func lostRanges(p *incident.Partition) (ranges []LostRange) {
-	for l := range incident.Pieces(p.Losses) {
+func lostRanges(p *model.Partition) (ranges []LostRange) {
+	for l := range model.Pieces(p.Losses) {
 		if l.Counts() && l.From != nil && l.To != nil && len(l.Copies) > 0 {
 			ranges = append(ranges, LostRange{*l.From, *l.To, l.Copies})
 		}

@@ -9,6 +9,8 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/answer/record"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
@@ -28,8 +30,8 @@ type Session struct {
 	Err         error   // why the inputs could not be opened
 
 	Decoders record.Decoders
-	Brokers  []incident.BrokerRef
-	Refs     []incident.Ref // all selected partitions, in order
+	Brokers  []model.BrokerRef
+	Refs     []reader.Ref // all selected partitions, in order
 	results
 	// verifying collects the full results while those of the quick reading are shown; else nil.
 	verifying *results
@@ -63,7 +65,7 @@ const maxRecent = 8
 
 type cachedPartition struct {
 	index     int
-	partition *incident.Partition
+	partition *model.Partition
 }
 
 // NewSession returns the state before anything is read. The arguments are those of tui.Options.
@@ -102,7 +104,7 @@ func (w *Session) Quoted(shown ...string) string {
 }
 
 // Cache keeps the result of a partition, unless a verified one has made it obsolete.
-func (w *Session) Cache(index int, p *incident.Partition) {
+func (w *Session) Cache(index int, p *model.Partition) {
 	if p != nil && (!w.isVerified(index) || w.Summaries[index] == nil || UnreadBytes(p) <= w.Summaries[index].Unread) {
 		w.uncache(index)
 		w.recent = append(slices.Delete(w.recent, 0, max(len(w.recent)+1-maxRecent, 0)), cachedPartition{index, p})
@@ -114,7 +116,7 @@ func (w *Session) uncache(index int) {
 }
 
 // Cached returns the full result of a partition, or nil if it needs Analyse.
-func (w *Session) Cached(index int) *incident.Partition {
+func (w *Session) Cached(index int) *model.Partition {
 	for _, r := range w.recent {
 		if r.index == index {
 			return r.partition
@@ -126,11 +128,11 @@ func (w *Session) Cached(index int) *incident.Partition {
 // IndexOf returns the index of the partition with a name such as "t-0", or -1. If several topic ids share the name, it
 // returns the first.
 func (w *Session) IndexOf(name string) int {
-	return slices.IndexFunc(w.Refs, func(r incident.Ref) bool { return r.Name == name })
+	return slices.IndexFunc(w.Refs, func(r reader.Ref) bool { return r.Name == name })
 }
 
 // Owns reports whether a directory is a copy of a partition.
-func Owns(ref incident.Ref, dir *logdir.Partition) bool {
+func Owns(ref reader.Ref, dir *logdir.Partition) bool {
 	_, inCluster := ref.Cluster.BrokerRefs[dir.LogDir.Broker]
 	sameID := !dir.HasTopicID || ref.TopicID == "" || dir.TopicID.String() == ref.TopicID
 	return dir.Topic == ref.Topic && dir.Partition == ref.Number && inCluster && sameID
@@ -138,11 +140,11 @@ func Owns(ref incident.Ref, dir *logdir.Partition) bool {
 
 // IndexOfDir returns the partition that a directory is a copy of, or -1.
 func (w *Session) IndexOfDir(dir *logdir.Partition) int {
-	return slices.IndexFunc(w.Refs, func(ref incident.Ref) bool { return ref.Topic == dir.Topic && Owns(ref, dir) })
+	return slices.IndexFunc(w.Refs, func(ref reader.Ref) bool { return ref.Topic == dir.Topic && Owns(ref, dir) })
 }
 
 // DirsOf returns the directories of a partition. Tasks may call it: discovery's result is fixed.
-func (w *Session) DirsOf(ref incident.Ref) (dirs []*logdir.Partition) {
+func (w *Session) DirsOf(ref reader.Ref) (dirs []*logdir.Partition) {
 	for p := range w.Source.Incident.Case.AllPartitions() {
 		if p.Topic == ref.Topic && p.Partition == ref.Number {
 			dirs = append(dirs, p)
@@ -163,9 +165,9 @@ var errNoPartition = errors.New("the partition no longer exists")
 
 // Analyse returns a function that analyses one partition, for use in a task. change,
 // if set, adjusts the options. A partition that is not verified yet gets the quick reading.
-func (w *Session) Analyse(index int, change func(*incident.Options)) func(context.Context) (*incident.Partition, error) {
+func (w *Session) Analyse(index int, change func(*incident.Options)) func(context.Context) (*model.Partition, error) {
 	ref, inc, quick := w.Refs[index], w.Source.Incident, !w.isVerified(index)
-	return func(ctx context.Context) (*incident.Partition, error) {
+	return func(ctx context.Context) (*model.Partition, error) {
 		add := ui.Progress(ctx, "analysing "+ref.Name, LogBytes(w.DirsOf(ref)...), true)
 		one := inc.With(func(o *incident.Options) {
 			o.Progress, o.Quick = add, quick

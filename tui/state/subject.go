@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
@@ -17,13 +18,13 @@ import (
 type Subject struct {
 	Session *Session
 	Index   int
-	Result  *incident.Partition // nil until analysed
+	Result  *model.Partition // nil until analysed
 	// Options, if set, adjusts the options of the case for this screen.
 	Options func(*incident.Options)
 	started bool
 
 	// sentence caches the verdict on headlineOf, so that a redraw does not add up all findings again.
-	headlineOf *incident.Partition
+	headlineOf *model.Partition
 	level      narrate.Level
 	sentence   string
 }
@@ -46,7 +47,7 @@ func (a *Subject) Partition() int { return a.Index }
 func (a *Subject) Name() string { return a.Session.NameOf(a.Index) }
 
 // Load analyses the partition and then calls show. The first call reuses the session's result, if there is one.
-func (a *Subject) Load(show func(*incident.Partition) ui.Task) ui.Task {
+func (a *Subject) Load(show func(*model.Partition) ui.Task) ui.Task {
 	again, options := a.started, a.Options
 	a.started, a.Result = true, nil
 	if p := a.Session.Cached(a.Index); p != nil && !again && options == nil {
@@ -61,7 +62,7 @@ func (a *Subject) Load(show func(*incident.Partition) ui.Task) ui.Task {
 			options(o)
 		}
 	})
-	return ui.Then(analyse, func(p *incident.Partition) ui.Task {
+	return ui.Then(analyse, func(p *model.Partition) ui.Task {
 		if a.Result = p; options == nil {
 			a.Session.Cache(a.Index, p)
 		}
@@ -91,7 +92,7 @@ func NewPartitionList(w *Session, index int) PartitionList {
 }
 
 // Load is Subject.Load, with the list hidden until it is shown again.
-func (l *PartitionList) Load(show func(*incident.Partition) ui.Task) ui.Task {
+func (l *PartitionList) Load(show func(*model.Partition) ui.Task) ui.Task {
 	l.Wait("Analysing " + l.Name())
 	return l.Subject.Load(show)
 }
@@ -101,10 +102,10 @@ func (a *Subject) CommandFor(verb string, extra ...string) string {
 	return a.Session.PartitionCommand(a.Name(), verb, extra...)
 }
 
-func fromBundle(c *incident.Copy) bool { return c.Log != nil && c.Log.FromBundle() }
+func fromBundle(c *model.Copy) bool { return c.Log != nil && c.Log.FromBundle() }
 
 // CopyNamed finds a readable copy by the shown path of its first segment, or returns nil.
-func CopyNamed(p *incident.Partition, firstSegment string) *incident.Copy {
+func CopyNamed(p *model.Partition, firstSegment string) *model.Copy {
 	for _, c := range p.Copies {
 		if c.Readable() && len(c.Log.Segments) > 0 && c.Log.Segments[0].Log.Path == firstSegment {
 			return c
@@ -114,8 +115,8 @@ func CopyNamed(p *incident.Partition, firstSegment string) *incident.Copy {
 }
 
 // CopyOf finds the copy that a loss names, nil if it cannot be read.
-func CopyOf(p *incident.Partition, ref *incident.CopyRef) *incident.Copy {
-	var same *incident.Copy
+func CopyOf(p *model.Partition, ref *model.CopyRef) *model.Copy {
+	var same *model.Copy
 	for _, c := range p.Copies {
 		if c.Broker != ref.Broker || c.State != ref.State || !c.Readable() {
 			continue
@@ -131,12 +132,12 @@ func CopyOf(p *incident.Partition, ref *incident.CopyRef) *incident.Copy {
 }
 
 // OpenBatch opens the batch that holds an offset in a copy, or says why it cannot.
-func (a *Subject) OpenBatch(c *incident.Copy, offset int64, ctl ui.Control) {
+func (a *Subject) OpenBatch(c *model.Copy, offset int64, ctl ui.Control) {
 	open(OffsetRoute{Partition: a.Result, Copy: c, Offset: offset}, ctl)
 }
 
 // OpenRecords is OpenBatch for the list of records. An offset of -1 means the start of the log.
-func (a *Subject) OpenRecords(c *incident.Copy, offset int64, ctl ui.Control) {
+func (a *Subject) OpenRecords(c *model.Copy, offset int64, ctl ui.Control) {
 	open(OffsetRoute{Partition: a.Result, Copy: c, Offset: offset, Records: true}, ctl)
 }
 
@@ -156,7 +157,7 @@ func open(r OffsetRoute, ctl ui.Control) {
 // OpenLeader opens the records of a partition's leader, or else of its first copy.
 func (w *Session) OpenLeader(index int, offset int64, ctl ui.Control) {
 	subject := &Subject{Session: w, Index: index}
-	ctl.Run(subject.Load(func(p *incident.Partition) ui.Task {
+	ctl.Run(subject.Load(func(p *model.Partition) ui.Task {
 		c := p.Ruling.LeaderCopy
 		if c == nil && len(p.Copies) > 0 {
 			c = p.Copies[0]
@@ -167,7 +168,7 @@ func (w *Session) OpenLeader(index int, offset int64, ctl ui.Control) {
 }
 
 // CopyIn returns the copy of a partition that a directory holds, or nil. It prefers the replica to renamed files.
-func CopyIn(p *incident.Partition, dir *logdir.Partition) (found *incident.Copy) {
+func CopyIn(p *model.Partition, dir *logdir.Partition) (found *model.Copy) {
 	for _, c := range p.Copies {
 		if c.Log != nil && c.Log.Partition == dir && (found == nil || c.State == replica.Live) {
 			found = c
@@ -177,12 +178,12 @@ func CopyIn(p *incident.Partition, dir *logdir.Partition) (found *incident.Copy)
 }
 
 // BrokerColumn returns a column of brokers that sorts by id.
-func BrokerColumn(get func(row int) incident.BrokerRef) ui.Column {
+func BrokerColumn(get func(row int) model.BrokerRef) ui.Column {
 	return ui.TextColumn("broker", 0, func(i int) string { return get(i).Name }).Valued(func(i int) any { return jsonline.BrokerOf(get(i)) })
 }
 
 // BrokerNames joins the names of brokers for a cell.
-func BrokerNames(list []incident.BrokerRef) string {
+func BrokerNames(list []model.BrokerRef) string {
 	var names []string
 	for _, b := range list {
 		names = append(names, b.Name)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
@@ -42,7 +42,7 @@ type Part struct {
 
 // BrokerCell is the state of a partition on one broker.
 type BrokerCell struct {
-	Broker  incident.BrokerRef
+	Broker  model.BrokerRef
 	Level   narrate.Level
 	Holding Holding
 	// Held is how many of the records of Summary.Missing the broker has.
@@ -60,12 +60,12 @@ type AnalysedPartition struct {
 	Summary   *Summary
 	Findings  []finding.Finding
 	errors    []logdir.PathError
-	partition *incident.Partition
+	partition *model.Partition
 	// Verdict covers all partitions up to this one; it is set on the last of a chunk.
 	Verdict *verdict.Case
 }
 
-func summarize(p *incident.Partition, class verdict.Class) *Summary {
+func summarize(p *model.Partition, class verdict.Class) *Summary {
 	s := &Summary{
 		Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Guess: p.Ruling.Guess, Deleted: p.Ruling.Removed, To: -1,
 		Findings: len(p.Findings), LostRanges: lostRanges(p), Unread: UnreadBytes(p),
@@ -94,16 +94,16 @@ func summarize(p *incident.Partition, class verdict.Class) *Summary {
 		}
 		// A replica and its .deleted files may each hold some of the lost records, and together hold all of them.
 		if cell := &s.Cells[i]; cell.Holding == HoldsSome {
-			_, cell.Holding = holding(p, func(ref *incident.CopyRef) bool { return ref.Broker == cell.Broker })
+			_, cell.Holding = holding(p, func(ref *model.CopyRef) bool { return ref.Broker == cell.Broker })
 		}
 	}
 	return s
 }
 
 // heldBy counts the missing records that a broker has, in the unit of the total: user records, if there are any.
-func heldBy(broker incident.BrokerRef, topic string, part verdict.Part) int64 {
+func heldBy(broker model.BrokerRef, topic string, part verdict.Part) int64 {
 	var held verdict.Count
-	for l := range incident.Pieces(part.Losses) {
+	for l := range model.Pieces(part.Losses) {
 		if slices.Contains(l.HeldBy, broker) {
 			held.Add(verdict.CountOf(topic, l))
 		}
@@ -114,7 +114,7 @@ func heldBy(broker incident.BrokerRef, topic string, part verdict.Part) int64 {
 	return verdict.Sum(held.Internal, held.Unclassified)
 }
 
-func (s *Summary) addCopy(p *incident.Partition, c *incident.Copy) {
+func (s *Summary) addCopy(p *model.Partition, c *model.Copy) {
 	cell := s.Cell(c.Broker.Name)
 	if cell == nil {
 		s.Cells = append(s.Cells, BrokerCell{Broker: c.Broker, State: c.State})
@@ -141,7 +141,7 @@ func (s *Summary) addCopy(p *incident.Partition, c *incident.Copy) {
 }
 
 // UnreadBytes returns how much of a partition's logs a quick reading left out.
-func UnreadBytes(p *incident.Partition) (n int64) {
+func UnreadBytes(p *model.Partition) (n int64) {
 	for _, c := range p.Copies {
 		if c.Log != nil {
 			n += c.Log.UnreadBytes()
@@ -194,7 +194,7 @@ type Topic struct {
 	// AtRisk counts the records that starting a broker can still lose.
 	AtRisk verdict.Count
 	// Holders have missing records of any kind. Lacking have a replica with none of its partition's missing records.
-	Holders, Lacking []incident.BrokerRef
+	Holders, Lacking []model.BrokerRef
 	Recoverable      bool
 	// Deleted is set if every partition belongs to a deleted topic of this name.
 	Deleted bool

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/tui/ui"
 )
 
@@ -91,7 +91,7 @@ func (w *Session) answer() *runbook.Answer {
 	if w.decided == nil {
 		commands := w.Source.Commands
 		commands.Again = w.Command
-		commands.TryPlan = func([]string) *repair.Plan { return w.trial }
+		commands.TryPlan = func([]string) *plan.Plan { return w.trial }
 		w.decided = runbook.Decide(runbook.StateOf(w.Source.Incident, w.finish(w.Source), commands), runbook.Question{})
 	}
 	return w.decided
@@ -145,7 +145,7 @@ func (w *Session) BytesRead() int64 { return w.logBytes - w.unreadBytes }
 
 // Recoverable reports whether a copy among the inputs has some of the lost records.
 func (w *Session) Recoverable() bool {
-	return slices.ContainsFunc(w.overall.Missing().Holders, func(b incident.BrokerRef) bool { return !b.IsRemoteTier() })
+	return slices.ContainsFunc(w.overall.Missing().Holders, func(b model.BrokerRef) bool { return !b.IsRemoteTier() })
 }
 
 // Steps returns the runbook for the partitions that have been analysed so far.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"kafsck/internal/testing/fixture"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // No replica is intact, and the log is transactional. The batch headers of bundles are enough to remove that damage.
@@ -51,7 +51,7 @@ func repairFully(t *testing.T, stage string) result {
 		}
 		patches := filepath.Join(t.TempDir(), "patches")
 		apply := []string{"repair", "apply", file, "--patches", patches}
-		for _, a := range must(repair.Decode(must(os.ReadFile(file)))).Actions {
+		for _, a := range must(plan.Decode(must(os.ReadFile(file)))).Actions {
 			apply = append(apply, "--confirm", a.ID)
 		}
 		kafsck(t, apply...)

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
@@ -136,7 +136,7 @@ func unseenKeyLosses(bundles, copies result) (names []string) {
 	seen := bundles.decoded("loss")
 	for _, l := range copies.decoded("loss") {
 		same := func(o jsonLine) bool { return o.Partition == l.Partition && o.Cause == l.Cause }
-		if l.Cause == incident.CauseRecordLoss && !slices.ContainsFunc(seen, same) {
+		if l.Cause == model.CauseRecordLoss && !slices.ContainsFunc(seen, same) {
 			names = append(names, l.Partition)
 		}
 	}

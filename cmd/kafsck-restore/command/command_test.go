@@ -24,6 +24,7 @@ import (
 	"kafsck/export"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 )
 
 // Topics with this setting get one record in each batch.
@@ -170,7 +171,7 @@ func TestATransactionThatNobodyEnds(t *testing.T) {
 	m.must(producer.BeginTransaction())
 	m.must(producer.ProduceSync(ctx, first).FirstErr())
 	for _, r := range lost {
-		r.State, r.LeaderEpoch = export.Committed, m.PartitionInfo("t", 0).Epoch
+		r.State, r.LeaderEpoch = visibility.Committed, m.PartitionInfo("t", 0).Epoch
 	}
 	m.save(lost)
 	m.ControlKey(kmsg.ListTransactions.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
@@ -199,7 +200,7 @@ func TestAHangingTransactionWithLaterRecordsGetsAnAbortStep(t *testing.T) {
 		m.must(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "t", Key: []byte(key), Value: []byte("1"), Timestamp: time.UnixMilli(lost[0].Timestamp)}).FirstErr())
 	}
 	for _, r := range lost {
-		r.State, r.LeaderEpoch = export.Committed, m.PartitionInfo("t", 0).Epoch
+		r.State, r.LeaderEpoch = visibility.Committed, m.PartitionInfo("t", 0).Epoch
 	}
 	m.save(lost)
 	if output := m.run(exit.Findings, "--execute", "--timeout", "100ms"); strings.Contains(output, "--start-offset") {

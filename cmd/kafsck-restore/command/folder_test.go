@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/export"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/logs/visibility"
 )
 
 // useFolder makes the following runs take the incident's folder, with a plan that has the given transactions and resets.
@@ -71,7 +71,7 @@ func TestOneCommandFinishesAnIncident(t *testing.T) {
 	}
 	committed := m.lose("exported", "a=1")
 	committed[0].Timestamp = m.read("exported", 0, fork)[0].Timestamp.UnixMilli()
-	committed[0].State = export.Committed
+	committed[0].State = visibility.Committed
 	m.save(committed)
 	m.export = filepath.Join(m.dir, "lost-2.jsonl")
 	m.save(m.lose("orders", "a=1"))

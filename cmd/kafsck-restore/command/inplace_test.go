@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kafsck/export"
+	"kafsck/internal/logs/visibility"
 )
 
 // The export is from before the start, and has the offsets 2 to 4 that the shortest replica lacked. The crashed leader
@@ -32,7 +32,7 @@ func TestALeaderThatKeptItsEpochHasReusedOffsets(t *testing.T) {
 			lost := m.lose("orders", "a=1", "b=1", "c=1")
 			if c.marker {
 				lost[0].Control = true
-				lost[0].State = export.Committed
+				lost[0].State = visibility.Committed
 			}
 			if c.saved == "part" {
 				lost = nil

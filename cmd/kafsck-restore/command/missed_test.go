@@ -5,6 +5,7 @@ import (
 
 	"kafsck/export"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/logs/visibility"
 )
 
 func TestRecordsOfMissedTombstonesAreSentOnlyOnRequest(t *testing.T) {
@@ -39,7 +40,7 @@ func TestRecordsThatMayBeDeletedAreSentOnlyOnRequest(t *testing.T) {
 				records[i].Lost = &export.Lost{Committed: "yes", Acknowledged: "unknown", Cause: export.CauseMaybeDeleted, Mark: export.Mark{Kind: export.Absent, Offset: -1}}
 			}
 			records[1].Transactional = true
-			records[1].State = export.Open
+			records[1].State = visibility.Open
 			m.save(records)
 			requireText(t, m.run(exit.Findings, "--execute"), "1 held back", "--send orders")
 			if got := m.texts("orders"); got != "lost=1" {

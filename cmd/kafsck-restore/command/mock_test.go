@@ -21,6 +21,7 @@ import (
 	"kafsck/cmd/kafsck-restore/restore"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 )
 
 const clusterID = "theClusterOfTheExport0"
@@ -138,7 +139,7 @@ func (m *mock) lose(topic string, texts ...string) (records []*export.Record) {
 		key, value, _ := strings.Cut(text, "=")
 		records = append(records, &export.Record{Place: export.Place{Partition: topic + "-0", TopicID: id}, Magic: 2, Offset: fork + int64(i),
 			Timestamp: time.Now().UnixMilli() - 60_000, TimestampType: batch.CreateTime, Key: []byte(key), Value: []byte(value),
-			ProducerID: -1, ProducerEpoch: -1, Sequence: -1, Coordinator: -1, State: export.None})
+			ProducerID: -1, ProducerEpoch: -1, Sequence: -1, Coordinator: -1, State: visibility.None})
 	}
 	return records
 }

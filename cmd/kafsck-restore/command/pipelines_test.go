@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"kafsck/export"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/logs/visibility"
 )
 
 const copierID = 77
@@ -45,7 +45,7 @@ func (m *mock) savePipeline(p groupreset.Pipeline, output ...string) {
 	m.topic("mirror")
 	orders, mirror := m.lose("orders", "a=1", "b=1"), m.lose("mirror", output...)
 	for _, r := range mirror {
-		r.ProducerID, r.ProducerEpoch, r.State = copierID, 0, export.Committed
+		r.ProducerID, r.ProducerEpoch, r.State = copierID, 0, visibility.Committed
 	}
 	m.save(append(orders, mirror...), m.copierLine(p),
 		`{"type":"lost-partition","partition":"orders-0","topicId":"`+orders[0].TopicID+`","records":2,"ranges":[{"from":2,"to":4,"saved":"all"}]}`)
@@ -235,7 +235,7 @@ func TestACommittedTransactionIsThatOfOneFork(t *testing.T) {
 	m.topic("t")
 	lost := m.lose("t", "aborted=1", "committed=1")
 	for i, r := range lost {
-		r.State = export.Open
+		r.State = visibility.Open
 		r.ProducerID = copierID
 		r.ProducerEpoch = 0
 		r.Offset = fork
@@ -258,7 +258,7 @@ func TestACommittedTransactionThatWasAbortedIsSentAgain(t *testing.T) {
 	m.must(producer.ProduceSync(ctx, first).FirstErr())
 	m.must(producer.EndTransaction(ctx, kgo.TryAbort))
 	id, _ := json.Marshal(first.ProducerID)
-	lost[0].State, lost[0].ProducerID, lost[0].ProducerEpoch, lost[0].LeaderEpoch = export.Hanging, first.ProducerID, 0, m.PartitionInfo("t", 0).Epoch
+	lost[0].State, lost[0].ProducerID, lost[0].ProducerEpoch, lost[0].LeaderEpoch = visibility.Hanging, first.ProducerID, 0, m.PartitionInfo("t", 0).Epoch
 	m.save(lost, `{"type":"committed-transaction","partition":"t-0","producerId":`+string(id)+`,"producerEpoch":0,"from":2,"to":3}`)
 	if m.run(0, "--execute"); m.texts("t") != "a=1 a=1" { // the first is aborted
 		t.Error(m.texts("t"))

@@ -13,6 +13,7 @@ import (
 
 	"kafsck/export"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/logs/visibility"
 )
 
 const earlierTopicID = "l1NJhu2tRWerdFUtfRitcQ"
@@ -33,7 +34,7 @@ func (m *mock) ofDeletedTopic(topic string, texts ...string) []*export.Record {
 func TestDeletedTopicGoesToItsSuccessor(t *testing.T) {
 	m := newMock(t)
 	records := m.ofDeletedTopic("orders", "a=1", "b=2", "c=3", "d=4", "a=1")
-	records[1].State, records[3].State = export.Aborted, export.Open
+	records[1].State, records[3].State = visibility.Aborted, visibility.Open
 	m.save(records, removedLine("orders", earlierTopicID, clusterID, true))
 	if out := m.run(exit.Refused); !strings.Contains(out, "Create it first") {
 		t.Error(out)

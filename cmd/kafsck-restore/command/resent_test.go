@@ -8,6 +8,7 @@ import (
 	"kafsck/batch"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 )
 
 // numbered gives lost records a leader epoch, and the sequence numbers of one producer from first on.
@@ -37,8 +38,8 @@ func TestARecordThatTwoElectionsLostIsSentOnce(t *testing.T) {
 			again.Timestamp++
 		}},
 		{name: "only the retry was committed", change: func(first, again *export.Record) {
-			first.State = export.Open
-			again.State = export.Committed
+			first.State = visibility.Open
+			again.State = visibility.Committed
 		}},
 		{"another timestamp", func(_, again *export.Record) { again.Timestamp++ }, "a=1 b=1 b=1 b=1 c=1"},
 		{"another value", func(_, again *export.Record) { again.Value = []byte("2") }, "a=1 b=1 b=2 b=1 c=1"},

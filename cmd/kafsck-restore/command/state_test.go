@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/export"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 )
 
 // begin leaves a transaction open in a topic, and returns its first record.
@@ -72,7 +72,7 @@ func TestATransactionThatTheUserMayNotSeeIsNotTakenForDead(t *testing.T) {
 	m.topic("t")
 	first := m.begin("t")
 	lost := m.lose("t", "", "b=1")[1:]
-	lost[0].State = export.Open
+	lost[0].State = visibility.Open
 	lost[0].ProducerID = first.ProducerID
 	lost[0].ProducerEpoch = first.ProducerEpoch
 	m.save(lost, lostMarker)

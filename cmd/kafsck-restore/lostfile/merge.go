@@ -8,9 +8,9 @@ import (
 	"reflect"
 	"slices"
 
-	"kafsck/export"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 )
 
 // Merge returns the plans and exports of an incident, given newest first, as one export that has each record once.
@@ -154,7 +154,7 @@ func (p *Partition) sortRecords() error {
 		}
 		x := stored{extent: rest[0], offset: r.Offset, epoch: r.Epoch, sum: crc32.ChecksumIEEE(r.Body)}
 		x.to = x.from + int64(headSize+len(r.Body))
-		if r.State != export.Committed && r.State != export.Aborted {
+		if r.State != visibility.Committed && r.State != visibility.Aborted {
 			x.undecided = 1
 		}
 		list = append(list, x)

@@ -13,6 +13,7 @@ import (
 	"kafsck/export"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 )
 
 // Record is a record of an export, reduced to what a restore needs.
@@ -20,7 +21,7 @@ type Record struct {
 	Head
 	// Index is its place among the records of its partition.
 	Index int
-	State export.TransactionState
+	State visibility.TransactionState
 	Mark  export.MarkKind // "" in an export made without --lost
 	// Body is the key, the value and the headers, as AppendBody encodes them.
 	Body []byte
@@ -78,7 +79,7 @@ func KeyOf(body []byte) []byte {
 }
 
 var (
-	states = []export.TransactionState{export.None, export.Committed, export.Aborted, export.Open, export.Hanging, export.Unknown}
+	states = []visibility.TransactionState{visibility.None, visibility.Committed, visibility.Aborted, visibility.Open, visibility.Hanging, visibility.Unknown}
 	marks  = []export.MarkKind{"", export.Absent, export.Superseded, export.Duplicate, export.NotCompared}
 )
 
@@ -156,11 +157,11 @@ func (p *Partition) Records() iter.Seq2[*Record, error] {
 				yield(nil, spoolError(err))
 				return
 			}
-			if (r.State == export.Open || r.State == export.Hanging) && slices.ContainsFunc(p.committed, r.isIn) {
-				r.State = export.Committed
+			if (r.State == visibility.Open || r.State == visibility.Hanging) && slices.ContainsFunc(p.committed, r.isIn) {
+				r.State = visibility.Committed
 			}
-			if r.MayBeDeleted && r.State != export.None { // its log lacks the marker, so the operator decides instead
-				r.State = export.Committed
+			if r.MayBeDeleted && r.State != visibility.None { // its log lacks the marker, so the operator decides instead
+				r.State = visibility.Committed
 			}
 			if !yield(&r, nil) {
 				return

@@ -9,6 +9,7 @@ import (
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
+	"kafsck/internal/logs/visibility"
 )
 
 const (
@@ -26,8 +27,8 @@ type rec struct {
 	by       int64 // 0: original
 	session  int16 // producer epoch
 	sequence int32
-	state    export.TransactionState // of a lost record; on a live one, Open means transactional
-	marker   export.TransactionState
+	state    visibility.TransactionState // of a lost record; on a live one, Open means transactional
+	marker   visibility.TransactionState
 	mark     export.MarkKind
 	noEpoch  bool // a lost record of format 1
 	old      bool // a live record of the lost epoch
@@ -49,7 +50,7 @@ func replayLog(t *testing.T, lost, live []rec, compacted, appendTime bool) *Part
 				epoch = -1
 			}
 			yield(&lostfile.Record{Head: lostfile.Head{Offset: fork + int64(i), Epoch: epoch, Timestamp: r.ms, ProducerID: cmp.Or(r.by, original), Sequence: 50 + int32(i),
-				Control: r.marker != "", ProducerEpoch: r.session}, State: cmp.Or(r.marker, r.state, export.None), Mark: r.mark, Body: body(r.text)}, nil)
+				Control: r.marker != "", ProducerEpoch: r.session}, State: cmp.Or(r.marker, r.state, visibility.None), Mark: r.mark, Body: body(r.text)}, nil)
 		}
 	}, len(lost), Options{Compacted: compacted, Writer: writer, Rewriter: rewriter})
 	if err != nil {
@@ -57,12 +58,12 @@ func replayLog(t *testing.T, lost, live []rec, compacted, appendTime bool) *Part
 	}
 	for i, r := range live {
 		l := Live{Offset: fork + int64(i), Epoch: 2, Timestamp: r.ms, ProducerID: cmp.Or(r.by, original), ProducerEpoch: r.session, Sequence: r.sequence,
-			AppendTime: appendTime, Transactional: r.state == export.Open, Body: body(r.text)}
+			AppendTime: appendTime, Transactional: r.state == visibility.Open, Body: body(r.text)}
 		if r.old {
 			l.Epoch = 1
 		}
 		if r.marker != "" {
-			p.ObserveMarker(l.ProducerID, r.marker == export.Committed)
+			p.ObserveMarker(l.ProducerID, r.marker == visibility.Committed)
 		} else {
 			p.Observe(&l)
 		}
@@ -72,7 +73,7 @@ func replayLog(t *testing.T, lost, live []rec, compacted, appendTime bool) *Part
 }
 
 func TestOutcomes(t *testing.T) {
-	const open, commit, abort = export.Open, export.Committed, export.Aborted
+	const open, commit, abort = visibility.Open, visibility.Committed, visibility.Aborted
 	abc := []rec{{text: "a=1", ms: 1}, {text: "b=1", ms: 2}, {text: "c=1", ms: 3}}
 	ticks := []rec{{text: "t=x", ms: 1}, {text: "t=x", ms: 1}, {text: "t=x", ms: 1}}
 	updates := []rec{{text: "a=1", ms: 1}, {text: "a=2", ms: 2}, {text: "b=1", ms: 3}, {text: "b=", ms: 4}}
@@ -122,7 +123,7 @@ func TestOutcomes(t *testing.T) {
 		"a COMMIT in another lost fork":    {lost: append(slices.Clone(unfinished), rec{marker: commit}), want: "uncommitted marker"},
 		"an ABORT in the live fork":        {lost: unfinished, live: []rec{{marker: abort, session: 1}, {marker: commit, session: 2}}, want: "uncommitted"},
 		"the COMMIT of a later one":        {lost: unfinished, live: []rec{{text: "z=1", state: open, session: 1}, {marker: commit, session: 1}}, want: "uncommitted"},
-		"a damaged marker":                 {lost: []rec{{text: "a=1", state: export.Unknown}}, want: "undecided"},
+		"a damaged marker":                 {lost: []rec{{text: "a=1", state: visibility.Unknown}}, want: "undecided"},
 		"before the fork, still open":      {lost: head, live: []rec{{text: "a=1", ms: 1, old: true, state: open}}, want: "undecided"},
 		"before the fork, aborted later":   {lost: head, live: []rec{{text: "a=1", ms: 1, old: true, state: open}, {marker: abort, session: 2}}, want: "missing"},
 		"before the fork, committed later": {lost: head, live: []rec{{text: "a=1", ms: 1, old: true, state: open}, {marker: commit, session: 2}}, want: "present"},
@@ -140,7 +141,7 @@ func TestOutcomes(t *testing.T) {
 }
 
 func TestARecordOfTheLeaderStandsForOnlyOne(t *testing.T) {
-	lost := &lostfile.Record{Head: lostfile.Head{Offset: fork + 1, Epoch: 1, ProducerID: none, Sequence: none}, State: export.None, Body: body("t=x")}
+	lost := &lostfile.Record{Head: lostfile.Head{Offset: fork + 1, Epoch: 1, ProducerID: none, Sequence: none}, State: visibility.None, Body: body("t=x")}
 	for want, taken := range map[receipt.Outcome]receipt.Taken{
 		receipt.Missing:    {{Epoch: 2, From: fork, To: fork + 1, OriginalEpoch: 1, OriginalFrom: fork}},
 		receipt.Superseded: {{Epoch: 2, From: fork, To: fork + 1, OriginalEpoch: 1, OriginalFrom: fork + 2}},
@@ -171,7 +172,7 @@ func TestOvertaken(t *testing.T) {
 		"theirs came first":        {live: []rec{theirs("a=2"), ours}, want: []Place{{Here, fork}}},
 		"it was written again":     {live: []rec{theirs("a=2"), ours, {text: "a=2", by: rewriter}}},
 		"that was overtaken too":   {live: []rec{theirs("a=2"), ours, theirs("a=3"), {text: "a=2", by: rewriter}}, want: []Place{{Here, fork + 2}}},
-		"theirs committed later":   {live: []rec{{text: "a=2", by: stranger, state: export.Open}, ours, {by: stranger, marker: export.Committed}}, want: []Place{{Here, fork}}},
+		"theirs committed later":   {live: []rec{{text: "a=2", by: stranger, state: visibility.Open}, ours, {by: stranger, marker: visibility.Committed}}, want: []Place{{Here, fork}}},
 		"they have written it now": {live: []rec{theirs("a=2"), ours, theirs("a=3")}},
 	} {
 		if got, _ := replayLog(t, lost, c.live, true, false).Overtaken(); !slices.Equal(got, c.want) {

@@ -18,6 +18,7 @@ import (
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/logs/counterpart"
+	"kafsck/internal/logs/visibility"
 )
 
 // Options describe the topic that the records go to.
@@ -193,11 +194,11 @@ func (p *Partition) add(r *lostfile.Record) {
 	switch {
 	case r.Control:
 		e.kind = marker
-	case r.State == export.Aborted:
+	case r.State == visibility.Aborted:
 		e.kind = aborted
-	case r.State == export.Unknown:
+	case r.State == visibility.Unknown:
 		e.kind = unknown
-	case r.State == export.Open || r.State == export.Hanging:
+	case r.State == visibility.Open || r.State == visibility.Hanging:
 		e.kind = uncommitted
 	}
 	p.entries = append(p.entries, e)

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -51,9 +51,9 @@ type Cause struct {
 	// StillOnDisk is set for records that a .log file has, but below the log start, with a damaged base offset, or
 	// replaced by the cleaner's output.
 	StillOnDisk bool
-	Deletion    *incident.Deletion // nil unless a server log reports it
-	Loss        *incident.Loss     // for Lost, a MaybeLost doubt that comes from a loss, and Damaged if a start causes one
-	Holder      *incident.Copy     // for OtherCopy
+	Deletion    *model.Deletion // nil unless a server log reports it
+	Loss        *model.Loss     // for Lost, a MaybeLost doubt that comes from a loss, and Damaged if a start causes one
+	Holder      *model.Copy     // for OtherCopy
 }
 
 // Absence is the offsets [From, To) at which consumers get no record from a copy.
@@ -71,21 +71,21 @@ type Copy struct {
 	// Decodes is set to find the batches whose records cannot be decoded although their CRC is right. That takes longer.
 	Decodes bool
 
-	own           *incident.Copy
+	own           *model.Copy
 	extent        extent.Extent
-	deletions     []incident.Deletion
-	losses        []incident.Loss
-	awaitingStart []incident.Loss // only the files that the cleaner's output replaces have these
-	lacked        []replica.Span  // another copy has latest values of keys there, so no compaction explains their absence
-	cleanedTo     int64           // the highest position of any cleaner, or the largest int64 if there is none
-	limits        []int64         // the offsets at which the cause can change, ascending
+	deletions     []model.Deletion
+	losses        []model.Loss
+	awaitingStart []model.Loss   // only the files that the cleaner's output replaces have these
+	lacked        []replica.Span // another copy has latest values of keys there, so no compaction explains their absence
+	cleanedTo     int64          // the highest position of any cleaner, or the largest int64 if there is none
+	limits        []int64        // the offsets at which the cause can change, ascending
 }
 
 // Copy prepares the answers for a readable copy.
-func (s *Subject) Copy(c *incident.Copy) *Copy {
+func (s *Subject) Copy(c *model.Copy) *Copy {
 	x := &Copy{Subject: s, Log: c.Log, own: c, extent: s.ExtentOf(c), deletions: s.Deletions(), cleanedTo: -1}
-	x.losses = lists.Filter(s.AllLosses(), func(l incident.Loss) bool { return verdict.LossClass(s.Partition, &l) >= verdict.MaybeLost })
-	x.awaitingStart = lists.Filter(s.AllLosses(), func(l incident.Loss) bool { return c == s.Ruling.LeaderCopy && s.Pending(&l) })
+	x.losses = lists.Filter(s.AllLosses(), func(l model.Loss) bool { return verdict.LossClass(s.Partition, &l) >= verdict.MaybeLost })
+	x.awaitingStart = lists.Filter(s.AllLosses(), func(l model.Loss) bool { return c == s.Ruling.LeaderCopy && s.Pending(&l) })
 	x.LogStart = x.findLogStart()
 	x.limits = []int64{x.LogStart}
 	for other := range s.ReadableCopies {
@@ -144,7 +144,7 @@ func (x *Copy) mayBeginElsewhere() bool {
 }
 
 // bounds returns the offsets that a loss may include.
-func bounds(l *incident.Loss) (from, to int64) {
+func bounds(l *model.Loss) (from, to int64) {
 	to = math.MaxInt64
 	if l.From != nil {
 		from = *l.From
@@ -244,7 +244,7 @@ func (x *Copy) afterEnd(offset int64, c content) Cause {
 	loss := x.lossAt(offset, false)
 	watermark := x.Log.HighWatermark
 	wasLonger := watermark != nil && *watermark > offset && !x.own.Hot()
-	isUndetermined := x.OpenCrash() != nil || slices.ContainsFunc(x.Undetermined, func(u incident.Undetermined) bool { return u.To > offset })
+	isUndetermined := x.OpenCrash() != nil || slices.ContainsFunc(x.Undetermined, func(u model.Undetermined) bool { return u.To > offset })
 	isUnchecked := !x.Compared && slices.ContainsFunc(x.Changes, func(c kraft.Change) bool { return c.Unclean })
 	cause := Cause{Reason: NotWritten}
 	switch {
@@ -260,7 +260,7 @@ func (x *Copy) afterEnd(offset int64, c content) Cause {
 
 // inOtherCopyOr prefers the leader to other copies, and returns a given cause if the log of none includes an offset.
 func (x *Copy) inOtherCopyOr(offset int64, otherwise Cause) Cause {
-	for _, c := range append([]*incident.Copy{x.Ruling.LeaderCopy}, x.Copies...) {
+	for _, c := range append([]*model.Copy{x.Ruling.LeaderCopy}, x.Copies...) {
 		if c == x.own || !c.Readable() {
 			continue
 		}
@@ -273,7 +273,7 @@ func (x *Copy) inOtherCopyOr(offset int64, otherwise Cause) Cause {
 
 // lossAt returns a loss that includes an offset if exact is set, and otherwise one that may. A follower that lacks an
 // offset at which the leader has a new record is only behind.
-func (x *Copy) lossAt(offset int64, exact bool) *incident.Loss {
+func (x *Copy) lossAt(offset int64, exact bool) *model.Loss {
 	for l := range lists.Pointers(x.losses) {
 		from, to := bounds(l)
 		isBounded := l.From != nil && l.To != nil
@@ -288,7 +288,7 @@ func (x *Copy) lossAt(offset int64, exact bool) *incident.Loss {
 }
 
 // lossAtStart returns the loss that the next start causes at an offset, or nil.
-func (x *Copy) lossAtStart(offset int64) *incident.Loss {
+func (x *Copy) lossAtStart(offset int64) *model.Loss {
 	for l := range lists.Pointers(x.awaitingStart) {
 		if l.Overlaps(offset, offset+1) {
 			return l
@@ -302,7 +302,7 @@ func (x *Copy) isBehindLeaderAt(offset int64) bool {
 	return leader.Readable() && x.Log.LogEndOffset <= offset && offset < leader.Log.LogEndOffset
 }
 
-func (x *Copy) deletionAt(offset int64) *incident.Deletion {
+func (x *Copy) deletionAt(offset int64) *model.Deletion {
 	for d := range lists.Pointers(x.deletions) {
 		if d.From <= offset && offset < d.To {
 			return d

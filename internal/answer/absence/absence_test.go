@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/absence"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/testing/scenario"
@@ -18,7 +19,7 @@ var doubts = map[absence.Doubt]string{
 // absencesOnBroker1 describes the offsets below 12 at which consumers get no record from broker 1.
 func absencesOnBroker1(t *testing.T, inc *incident.Incident) (list []string) {
 	p := scenario.Partition(t, inc)
-	own, _ := lists.Find(p.Copies, func(c *incident.Copy) bool { return c.Broker.ID == 1 })
+	own, _ := lists.Find(p.Copies, func(c *model.Copy) bool { return c.Broker.ID == 1 })
 	subject := &absence.Subject{Partition: p, Compared: true}
 	for a, err := range subject.Copy(own).Between(t.Context(), 0, 12) {
 		if err != nil {

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/reader"
 )
 
 // fullReadLimit is how many bytes the analysis may read of a partition that does not allow a quick read.
@@ -12,13 +14,13 @@ const fullReadLimit = 6 << 20
 
 // Subject is a partition to ask about.
 type Subject struct {
-	*incident.Partition
+	*model.Partition
 	// Compared is false if the partition was only listed, so that its leader and its losses are not known.
 	Compared bool
 }
 
 // Judge analyses a partition as far as that is cheap. It returns nil if the partition is gone, or if ctx ends.
-func Judge(ctx context.Context, inc *incident.Incident, ref incident.Ref) *Subject {
+func Judge(ctx context.Context, inc *incident.Incident, ref reader.Ref) *Subject {
 	limited, stop := context.WithCancel(ctx)
 	defer stop()
 	var read atomic.Int64
@@ -49,7 +51,7 @@ func Judge(ctx context.Context, inc *incident.Incident, ref incident.Ref) *Subje
 }
 
 // onlyLogs selects one partition, and turns off what a caller has asked for beside the losses.
-func onlyLogs(o *incident.Options, ref incident.Ref) {
+func onlyLogs(o *incident.Options, ref reader.Ref) {
 	o.Match = func(topic string, partition int32) bool { return topic == ref.Topic && partition == ref.Number }
 	o.Files = false
 	o.Records = false

@@ -4,14 +4,14 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 )
 
 // Reuse is the offsets [From, To), at which a copy has newer records in the place of lost ones.
 type Reuse struct {
 	From, To int64
-	Loss     *incident.Loss
+	Loss     *model.Loss
 }
 
 // Reused returns the reused offsets within [from, to).

@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
+	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
@@ -35,7 +36,7 @@ type Item struct {
 	Text       string // a record's key and value, shortened and not escaped
 	// Record is nil for a batch, and for a record that is too large to keep.
 	Record *record.Record
-	block  replica.Block // of a batch
+	block  block.Block // of a batch
 }
 
 // Row is what both sides have at an offset, or a range that is left out.
@@ -153,7 +154,7 @@ func (d *Source) items(side int, from int64) iter.Seq2[Item, error] {
 
 // savedRecords returns the records of a batch that a bundle has saved, by offset. They are for display only. Bundles
 // are compared by hashes, because the other side may have only hashes.
-func (d *Source) savedRecords(log *replica.Log, b *replica.Block, unpack *batch.Decompressor) (map[int64]*record.Record, error) {
+func (d *Source) savedRecords(log *replica.Log, b *block.Block, unpack *batch.Decompressor) (map[int64]*record.Record, error) {
 	isHashed := log.FromBundle() || log.RecordsHashed() // a directory is hashed too if it is compared with a bundle
 	if !isHashed || b.Legacy || log.Lacks(b.Base, b.Next(), bundle.Records) != nil {
 		return nil, nil
@@ -184,7 +185,7 @@ func showHash(hash []byte) []byte {
 const keptBytes = 4 << 10
 
 // recordItem makes the item of a record. saved, if set, is shown in its place.
-func (d *Source) recordItem(b *replica.Block, r *batch.Record, saved *record.Record) Item {
+func (d *Source) recordItem(b *block.Block, r *batch.Record, saved *record.Record) Item {
 	h := crc32.NewIEEE()
 	put := func(v []byte) {
 		n := int64(len(v))

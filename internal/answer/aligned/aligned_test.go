@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/reader"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -23,7 +24,7 @@ func TestDiffWindows(t *testing.T) {
 	inc := incident.Open(c, incident.Options{Compare: true})
 	ctx := context.Background()
 	for _, name := range []string{"div-multi-0", "div-unclean-longer-0", "div-tail-longer-0"} {
-		p := inc.One(ctx, inc.Refs()[slices.IndexFunc(inc.Refs(), func(r incident.Ref) bool { return r.Name == name })])
+		p := inc.One(ctx, inc.Refs()[slices.IndexFunc(inc.Refs(), func(r reader.Ref) bool { return r.Name == name })])
 		d := &Source{Logs: [2]*replica.Log{p.Copies[0].Log, p.Copies[1].Log}, Context: -1}
 		d.To = max(d.Logs[0].LogEndOffset, d.Logs[1].LogEndOffset)
 		for i := range p.Divergences {

@@ -6,20 +6,21 @@ import (
 	"strings"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // account is the closing check of one partition.
 type account struct {
 	*check
-	old, now *incident.Partition
+	old, now *model.Partition
 	key      [2]string
 	// leader is the new leader's log. It is nil if the topic is not back.
-	leader *incident.Copy
+	leader *model.Copy
 	// intact are the leader's records, also in the remote tier. held are those of the first evidence that it has at their old offsets.
 	intact, held keep.Holding
 	// expiredBelow is where retention has cut the new log. removed are the offsets that it lost with entire segments.
@@ -27,7 +28,7 @@ type account struct {
 	removed      []replica.Span
 	// from is the lowest offset of the new log at which a record can have been written again.
 	from         int64
-	transactions map[*replica.Log]transactions
+	transactions map[*replica.Log]loadedTransactions
 	receipts     []receiptRange
 	lacks        []*lack
 	pending      []pending
@@ -64,7 +65,7 @@ func (a *account) recreated() bool {
 }
 
 func (a *account) run() {
-	a.transactions = map[*replica.Log]transactions{}
+	a.transactions = map[*replica.Log]loadedTransactions{}
 	a.matched = offsetSet{}
 	a.fates = map[Fate]int64{}
 	a.from = math.MaxInt64
@@ -124,7 +125,7 @@ func (a *account) addGap(g Gap) {
 }
 
 // takeOverGaps makes this evidence the source of the missing records that it holds, and that earlier bundles only list.
-func (a *account) takeOverGaps(sources []*incident.Copy) {
+func (a *account) takeOverGaps(sources []*model.Copy) {
 	if len(a.seen[a.key]) == 0 {
 		return
 	}
@@ -133,7 +134,7 @@ func (a *account) takeOverGaps(sources []*incident.Copy) {
 		if g.Partition.Name != a.old.Name || g.Partition.TopicID != a.old.TopicID || g.HasRecords() {
 			continue
 		}
-		at := slices.IndexFunc(sources, func(c *incident.Copy) bool {
+		at := slices.IndexFunc(sources, func(c *model.Copy) bool {
 			return len(keep.Intact(a.old, c).Lacks(g.From, g.To, g.Epoch)) == 0 && c.Log.Lacks(g.From, g.To, bundle.Records) == nil
 		})
 		if at >= 0 {
@@ -146,7 +147,7 @@ func (a *account) takeOverGaps(sources []*incident.Copy) {
 }
 
 // findLacks finds the records that the new log does not have at their old offsets, each in one copy.
-func (a *account) findLacks(sources []*incident.Copy) {
+func (a *account) findLacks(sources []*model.Copy) {
 	if a.seen[a.key] == nil {
 		a.seen[a.key] = keep.Holding{}
 	}
@@ -193,7 +194,7 @@ func (a *account) logStart() int64 {
 
 // findHeld finds what the new leader has at the old offsets. In a topic that was created again, that is nothing, unless
 // the old directories were adopted.
-func (a *account) findHeld(sources []*incident.Copy) {
+func (a *account) findHeld(sources []*model.Copy) {
 	a.held = keep.Holding{}
 	if a.leader == nil {
 		return
@@ -212,7 +213,7 @@ func (a *account) findHeld(sources []*incident.Copy) {
 
 // otherBatches returns the offsets at which the new log has other batches under the same leader epoch. If two logs have
 // parted that way, their last batches of that epoch differ. Logs without epochs can meet again, so all of them are compared.
-func (a *account) otherBatches(c *incident.Copy, shared keep.Holding) keep.Holding {
+func (a *account) otherBatches(c *model.Copy, shared keep.Holding) keep.Holding {
 	other := keep.Holding{}
 	for epoch, s := range shared.All() {
 		if same, known := sameBatch(c.Log, a.leader.Log, s.To-1); epoch >= 0 && (same || !known) {
@@ -239,7 +240,7 @@ func sameBatch(old, now *replica.Log, offset int64) (same, known bool) {
 	return known && x.SameRecords(y), known
 }
 
-func batchAt(l *replica.Log, offset int64) *replica.Block {
+func batchAt(l *replica.Log, offset int64) *block.Block {
 	for b, err := range l.Blocks(offset, offset+1) {
 		complete := b.Legacy || int64(b.Records) == b.Next()-b.Base && !b.Attributes.DeleteHorizon()
 		if err == nil && b.Whole() && complete {

@@ -5,10 +5,11 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // newlyReported returns the losses of a compacted topic that the verdict on this evidence is the first to report, and
@@ -30,7 +31,7 @@ func (a *account) newlyReported() keep.Holding {
 
 // cleanedStart returns the offsets before the first batch of the new log, if a copy has the same history and the first verdict
 // has missed no value there. A replica that has fetched a compacted log has no epochs for what the cleaner had removed.
-func (a *account) cleanedStart(c *incident.Copy) (cleaned replica.Span) {
+func (a *account) cleanedStart(c *model.Copy) (cleaned replica.Span) {
 	if a.leader == nil || a.recreated() || !a.old.Compacted() {
 		return cleaned
 	}
@@ -39,10 +40,10 @@ func (a *account) cleanedStart(c *incident.Copy) (cleaned replica.Span) {
 		return cleaned
 	}
 	first := runs[0].From
-	beganThere := func(old *incident.Copy) bool {
+	beganThere := func(old *model.Copy) bool {
 		return old.Broker == a.leader.Broker && len(old.Log.Lineage) > 0 && old.Log.Lineage[0].From == first
 	}
-	isBefore := func(l incident.Loss) bool { return l.From != nil && *l.From < first }
+	isBefore := func(l model.Loss) bool { return l.From != nil && *l.From < first }
 	if !slices.ContainsFunc(a.old.ReadableLive(), beganThere) || slices.ContainsFunc(a.old.Losses, isBefore) {
 		return cleaned
 	}
@@ -102,6 +103,6 @@ func (a *account) mostRecords(epoch int32, s replica.Span) (records int64) {
 	return records
 }
 
-func (a *account) hasUserRecords(b *replica.Block) bool {
+func (a *account) hasUserRecords(b *block.Block) bool {
 	return b.Whole() && !b.Control() && !a.isAborted(b)
 }

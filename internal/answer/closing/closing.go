@@ -15,6 +15,9 @@ import (
 	"kafsck/batch"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/lists"
@@ -32,7 +35,7 @@ type Options struct {
 	Receipts *knownfile.List
 	// Accepts reports whether the operator has given up missing records of an evidence. lost is nil for all of the
 	// partition. It is asked only about what would keep the incident open.
-	Accepts func(evidence int, old *incident.Partition, lost *Gap) bool
+	Accepts func(evidence int, old *model.Partition, lost *Gap) bool
 	// Exported has the records of all exports, by partition and topic id.
 	Exported map[string]map[string]keep.Holding
 	// IsNewerThan reports whether the newest inputs were taken after a receipt was written. Where that is not known, or
@@ -41,7 +44,7 @@ type Options struct {
 	// Skips reports whether a topic is left out.
 	Skips func(topic string) bool
 	// Judged is called with each partition of the first evidence, after its verdict.
-	Judged func(p *incident.Partition)
+	Judged func(p *model.Partition)
 	// Finished is called after each evidence, before the next one is judged.
 	Finished func()
 	// MaxPending is about how many records are searched for at once. If it is 0, the memory budget decides.
@@ -74,11 +77,11 @@ type check struct {
 	undecided       map[[2]string]undecided
 	unproved, asked map[[2]string]keep.Holding
 	// losses are those that the verdict on the current evidence reports, by the same key as seen.
-	losses map[[2]string][]incident.Loss
+	losses map[[2]string][]model.Loss
 	// uncleanLeaders has those of all evidence so far, by the same key as seen.
 	uncleanLeaders map[[2]string][]uncleanLeader
 	// groups returns the commits of the newest inputs.
-	groups func(context.Context) *incident.Groups
+	groups func(context.Context) *topics.Groups
 	// firstMs is where the metadata of the first evidence end, or 0.
 	firstMs int64
 	// lostForks has the forks in which a verdict reports a loss, and judged the partitions whose verdict is complete.
@@ -107,7 +110,7 @@ func Check(ctx context.Context, first []*incident.Incident, now *incident.Incide
 	x.Fates = map[Fate]int64{}
 	x.PriorFates = map[Fate]int64{}
 	x.FatesByTopic = map[string]map[Fate]int64{}
-	x.commits = map[[2]string][]incident.UnmarkedPart{}
+	x.commits = map[[2]string][]txns.UnmarkedPart{}
 	x.Unverified = map[Doubt]map[string]int64{}
 	x.MaxPending = cmp.Or(o.MaxPending, threshold.Of(int(budget.Memory()/pendingBytes), 64))
 	x.decompressors.lost = batch.NewDecompressor(batch.DefaultLimit)
@@ -158,11 +161,11 @@ func (x *check) judge(inc *incident.Incident) {
 		}
 	}
 	x.grades = map[gradeKey]keep.Holding{}
-	x.losses = map[[2]string][]incident.Loss{}
+	x.losses = map[[2]string][]model.Loss{}
 	x.undecided = map[[2]string]undecided{}
 	tracer := inc.Tracer(true)
-	judge := inc.TransactionJudge(incident.TransactionOptions{})
-	var found []incident.UnmarkedPart
+	judge := inc.TransactionJudge(txns.TransactionOptions{})
+	var found []txns.UnmarkedPart
 	for p := range inc.Partitions(x.ctx) {
 		x.Judged(p)
 		x.noteGrades(p)
@@ -182,7 +185,7 @@ func (x *check) judge(inc *incident.Incident) {
 }
 
 // doubtMissed notes the values that a replica gives up when it fetches the partition again, if they may be lost instead.
-func (x *check) doubtMissed(p *incident.Partition) {
+func (x *check) doubtMissed(p *model.Partition) {
 	key := [2]string{p.Name, p.TopicID}
 	for _, m := range p.Missed {
 		if !m.MayBeLoss || !m.IsReplica() || x.Skips(p.Topic) {
@@ -197,7 +200,7 @@ func (x *check) doubtMissed(p *incident.Partition) {
 	}
 }
 
-func (x *check) noteGrades(p *incident.Partition) {
+func (x *check) noteGrades(p *model.Partition) {
 	losses := p.AllLosses()
 	for _, c := range p.Candidates {
 		losses = append(losses, c.Losses...)
@@ -242,7 +245,7 @@ func (x *check) compare(first *incident.Incident) {
 	}
 }
 
-func release(p *incident.Partition) {
+func release(p *model.Partition) {
 	for _, c := range p.Copies {
 		if c.Log != nil {
 			c.Log.Release()
@@ -251,7 +254,7 @@ func release(p *incident.Partition) {
 }
 
 // partition accounts for the records of old. now is nil if no directory of that name is in service.
-func (x *check) partition(old, now *incident.Partition) {
+func (x *check) partition(old, now *model.Partition) {
 	accepted := func() bool { return x.Accepts(x.evidence, old, nil) }
 	for _, c := range old.Copies {
 		if c.Err != nil && !accepted() {
@@ -290,7 +293,7 @@ func (x *check) partition(old, now *incident.Partition) {
 }
 
 // HasTopic reports whether the metadata of some cluster have a topic of that name.
-func HasTopic(clusters []*incident.Cluster, name string) bool {
+func HasTopic(clusters []*model.Cluster, name string) bool {
 	for _, cl := range clusters {
 		if cl.State == nil || cl.DeletionPending(name) {
 			continue

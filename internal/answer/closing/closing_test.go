@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/knownfile"
@@ -47,9 +48,9 @@ func open(t *testing.T, facts string) *incident.Incident {
 // options returns those of a check with a receipt that is newer than any scenario.
 func options(t *testing.T, receipt string) closing.Options {
 	o := closing.Options{
-		Accepts:  func(int, *incident.Partition, *closing.Gap) bool { return false },
+		Accepts:  func(int, *model.Partition, *closing.Gap) bool { return false },
 		Skips:    func(string) bool { return false },
-		Judged:   func(*incident.Partition) {},
+		Judged:   func(*model.Partition) {},
 		Finished: func() {},
 	}
 	if receipt != "" {
@@ -252,7 +253,7 @@ func TestAnAcceptedLossPasses(t *testing.T) {
 		want  string
 	}{{8, "3 accepted, passes"}, {7, "3 missing, gap 5..8 yes"}} {
 		o := options(t, "")
-		o.Accepts = func(_ int, _ *incident.Partition, lost *closing.Gap) bool { return lost != nil && lost.To <= x.below }
+		o.Accepts = func(_ int, _ *model.Partition, lost *closing.Gap) bool { return lost != nil && lost.To <= x.below }
 		if got := summary(closing.Check(t.Context(), []*incident.Incident{open(t, lost)}, open(t, healed), o)); got != x.want {
 			t.Errorf("with the offsets below %d given up: %q, want %q", x.below, got, x.want)
 		}
@@ -295,7 +296,7 @@ func TestTheStateOfAnApplicationIsNotVerified(t *testing.T) {
 			return incident.Open(c, incident.Options{Compare: true, Leaders: map[string]int32{x.topic + "-0": 1}})
 		}
 		o := options(t, "")
-		o.Accepts = func(_ int, _ *incident.Partition, lost *closing.Gap) bool { return lost != nil }
+		o.Accepts = func(_ int, _ *model.Partition, lost *closing.Gap) bool { return lost != nil }
 		if got := summary(closing.Check(t.Context(), []*incident.Incident{with(abc)}, with(x.since), o)); got != x.want {
 			t.Errorf("%s: %q, want %q", x.topic, got, x.want)
 		}
@@ -315,7 +316,7 @@ func TestGroupsThatHaveSkippedRecordsAreNamed(t *testing.T) {
 		{"A restore has said what it knows", "commit g 12 -1\n", `"ranges":[]}` + "\n" + `{"type":"group","group":"g"`, ""},
 	} {
 		o := options(t, x.receipt)
-		o.Accepts = func(int, *incident.Partition, *closing.Gap) bool { return true }
+		o.Accepts = func(int, *model.Partition, *closing.Gap) bool { return true }
 		evidence := slices.Repeat([]*incident.Incident{open(t, first)}, 2)
 		var got []string
 		for _, g := range closing.Check(t.Context(), evidence, open(t, before+x.commits+grown), o).Skipping {

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // seekDistance is the number of offsets from which a cursor seeks instead of reading on.
@@ -18,7 +19,7 @@ type cursor struct {
 	check        *check
 	log          *replica.Log
 	decompressor *batch.Decompressor
-	next         func() (replica.Block, bool)
+	next         func() (block.Block, bool)
 	stop         func()
 	// records are all that the log has in span, if known is set.
 	span    replica.Span

@@ -5,7 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
@@ -29,7 +30,7 @@ func (a *account) findSkips() {
 	groups := a.groups(a.ctx)
 	readers := groups.ReadersOf(a.now, a.leader, losses)
 	for _, c := range groups.PositionsIn(a.now) {
-		if m := readers.Meet(&c); m.Skip == incident.HasSkipped || m.Skip == incident.MayHaveSkipped {
+		if m := readers.Meet(&c); m.Skip == topics.HasSkipped || m.Skip == topics.MayHaveSkipped {
 			a.addSkip(&c, receipt.Span{From: m.SkipFrom, To: m.SkipTo})
 		}
 	}
@@ -39,14 +40,14 @@ func (a *account) findSkips() {
 // It needs no leader.
 func (a *account) findStranded() {
 	losses := a.losses[a.key]
-	if !slices.ContainsFunc(losses, func(l incident.Loss) bool { return l.Counts() }) || a.recreated() {
+	if !slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Counts() }) || a.recreated() {
 		return
 	}
 	groups := a.groups(a.ctx)
 	readers := groups.ReadersOf(a.now, a.leader, losses)
 	for _, c := range groups.PositionsIn(a.now) {
 		m := readers.Meet(&c)
-		if m.Kind == incident.BeyondEnd && m.Skip == incident.WillSkip && !a.hasRestoreSeen(c.Group) {
+		if m.Kind == topics.BeyondEnd && m.Skip == topics.WillSkip && !a.hasRestoreSeen(c.Group) {
 			a.Stranded = lists.AppendNew(a.Stranded, StrandedGroup{Group: c.Group, Partition: a.now.Name})
 		}
 	}
@@ -59,7 +60,7 @@ func (a *account) hasRestoreSeen(group string) bool {
 	return slices.ContainsFunc(a.Receipts.Receipts(), func(r *receipt.Receipt) bool { return slices.ContainsFunc(r.Groups, isGroup) })
 }
 
-func (a *account) addSkip(c *incident.Commit, skipped receipt.Span) {
+func (a *account) addSkip(c *topics.Commit, skipped receipt.Span) {
 	wanted := receipt.Group{ID: c.Group, Kind: groupreset.Consumer}
 	if c.Share {
 		wanted.Kind = groupreset.Share

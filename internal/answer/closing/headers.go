@@ -5,7 +5,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/files/bundle"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // This file has the cases in which the header of a batch decides the fate of all its records, so that they need not be
@@ -28,7 +28,7 @@ func (a *account) maySettleByTime(x *lack) bool {
 
 // predatesNewLog reports whether the timestamps show that the new log has no copy of any record of a batch. A copy keeps
 // its timestamp, unless a broker or a pipeline has set that.
-func (a *account) predatesNewLog(x *lack, b *replica.Block) bool {
+func (a *account) predatesNewLog(x *lack, b *block.Block) bool {
 	keepsTimes := !b.Legacy && !b.Attributes.Transactional() && b.Attributes.TimestampType() != batch.LogAppendTime
 	if !keepsTimes || b.MaxTimestamp < 0 || b.Base < x.expiredBelow {
 		return false

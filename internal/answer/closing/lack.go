@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // lack is a range of the first evidence that the new log lacks, or in which it hides the records of one producer.
@@ -37,7 +38,7 @@ func (a *account) addLack(piece keep.Piece, producer *int64) *lack {
 }
 
 // concerns reports whether a block may have records of the lack.
-func (x *lack) concerns(b *replica.Block) bool {
+func (x *lack) concerns(b *block.Block) bool {
 	ofOtherProducer := x.gap.Producer != nil && !b.Summary && b.ProducerID != *x.gap.Producer
 	return !ofOtherProducer && !b.Control() && b.Whole()
 }
@@ -74,7 +75,7 @@ func (a *account) settle(x *lack) {
 	}
 }
 
-func (a *account) settleBatch(x *lack, b *replica.Block, from, to int64) {
+func (a *account) settleBatch(x *lack, b *block.Block, from, to int64) {
 	for r, err := range recordsOf(x.Copy.Log, b, a.decompressors.lost) {
 		if err != nil {
 			if b.Records >= 0 {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/threshold"
 	"kafsck/replica"
 )
@@ -130,7 +130,7 @@ func (a *account) memoKey(lacks []*lack) string {
 }
 
 // checksumsOf returns the checksums of the bundle of a copy, and those of its supplements.
-func checksumsOf(c *incident.Copy) []string {
+func checksumsOf(c *model.Copy) []string {
 	listing := c.Log.Partition.Collected
 	list := []string{listing.LogDir.Bundle.Checksum}
 	for _, s := range listing.Supplements() {

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
@@ -17,7 +18,7 @@ type forkKey struct {
 }
 
 // noteFaults records which losses of a verdict nobody has dealt with, and when the incident began.
-func (x *check) noteFaults(p *incident.Partition) {
+func (x *check) noteFaults(p *model.Partition) {
 	if x.evidence == 0 {
 		x.Onset.Add(p)
 		if state := p.Cluster.State; state != nil {
@@ -44,7 +45,7 @@ func (a *account) isPrior(e int32, from int64) bool {
 	if !found || (next.StartOffset > from && !hasOlderTail) {
 		return false
 	}
-	onset := max(cmp.Or(a.Onset, incident.Onset(a.firstMs)), incident.Onset(a.Receipts.PastUntilMs()))
+	onset := max(cmp.Or(a.Onset, model.Onset(a.firstMs)), model.Onset(a.Receipts.PastUntilMs()))
 	return onset.Follows(a.old.InSyncMs(next.Epoch, 0))
 }
 

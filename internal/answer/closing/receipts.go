@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/formats/receipt"
@@ -99,7 +99,7 @@ func (a *account) zonesOf(p *knownfile.Partition) (zones []zone) {
 	add(l.LogEndOffset, math.MaxInt64, absent)
 	for _, e := range p.Restore.Read {
 		// A leader that crashes and keeps its epoch writes other records under the same epoch and offsets.
-		reused := slices.ContainsFunc(a.now.Crashes, func(c incident.Crash) bool { return c.InPlace && c.LeaderEpoch == e.Epoch })
+		reused := slices.ContainsFunc(a.now.Crashes, func(c model.Crash) bool { return c.InPlace && c.LeaderEpoch == e.Epoch })
 		for _, s := range spans.Gaps(a.intact[e.Epoch], e.From, e.To) {
 			add(s.From, s.To, refuted)
 		}
@@ -124,7 +124,7 @@ func (x *check) copiedAfter(p *knownfile.Partition) bool {
 			return isNewer
 		}
 	}
-	return slices.ContainsFunc(x.now.Clusters, func(cl *incident.Cluster) bool {
+	return slices.ContainsFunc(x.now.Clusters, func(cl *model.Cluster) bool {
 		return cl.State != nil && cl.State.EndTimeMs > p.WrittenMs+clockSkewMs
 	})
 }

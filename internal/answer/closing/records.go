@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/counterpart"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // seed is that of all hashes in this package. They never leave the process.
@@ -23,7 +24,7 @@ type record struct {
 }
 
 // recordsOf yields the records of a batch. An error ends it.
-func recordsOf(l *replica.Log, b *replica.Block, d *batch.Decompressor) iter.Seq2[record, error] {
+func recordsOf(l *replica.Log, b *block.Block, d *batch.Decompressor) iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		l.CompareWithBundles(false)
 		var x record
@@ -50,8 +51,8 @@ func recordsOf(l *replica.Log, b *replica.Block, d *batch.Decompressor) iter.Seq
 }
 
 // blocksOf yields the batches with offsets in [from, to). A Summary block stands for those that cannot be listed.
-func (x *check) blocksOf(l *replica.Log, from, to int64) iter.Seq[replica.Block] {
-	return func(yield func(replica.Block) bool) {
+func (x *check) blocksOf(l *replica.Log, from, to int64) iter.Seq[block.Block] {
+	return func(yield func(block.Block) bool) {
 		for next := from; next < to; {
 			var failure error
 			for b, err := range l.Outline(next, to) {
@@ -73,7 +74,7 @@ func (x *check) blocksOf(l *replica.Log, from, to int64) iter.Seq[replica.Block]
 			} else if lack.To > next {
 				end = min(lack.To, to)
 			}
-			if next < end && !yield(replica.Block{Base: next, Last: end - 1, Summary: true}) {
+			if next < end && !yield(block.Block{Base: next, Last: end - 1, Summary: true}) {
 				return
 			}
 			next = end

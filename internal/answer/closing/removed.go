@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/spans"
@@ -53,7 +53,7 @@ func (a *account) expiredIn(x keep.Piece) int64 {
 	return a.expiredBelow
 }
 
-func onlyCompacts(p *incident.Partition) bool {
+func onlyCompacts(p *model.Partition) bool {
 	return p.Compacted() && !strings.Contains(p.Config().Get(clusterstate.CleanupPolicy).Value, "delete")
 }
 

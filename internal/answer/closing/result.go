@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
@@ -52,7 +53,7 @@ type Result struct {
 	FatesByTopic map[string]map[Fate]int64
 	// Onset is that of the first evidence. PriorFates and PriorVanished are what Fates and Vanished leave out because it
 	// is from before that. Missing records are always in Fates.
-	Onset         incident.Onset
+	Onset         model.Onset
 	PriorFates    map[Fate]int64
 	PriorVanished []string
 	// AcceptedUncommitted counts the accepted records that were never committed.
@@ -90,18 +91,18 @@ type Result struct {
 	Errors []logdir.PathError
 
 	// commits are the transactions that only a coordinator or another partition shows as committed.
-	commits map[[2]string][]incident.UnmarkedPart
+	commits map[[2]string][]txns.UnmarkedPart
 }
 
 // Commits returns the transactions of a partition that were committed although it has no marker for them.
-func (r *Result) Commits(p *incident.Partition) []incident.UnmarkedPart {
+func (r *Result) Commits(p *model.Partition) []txns.UnmarkedPart {
 	return r.commits[[2]string{p.Name, p.TopicID}]
 }
 
 // Gap is a range of the first evidence that has missing records.
 type Gap struct {
 	keep.Piece
-	Partition *incident.Partition
+	Partition *model.Partition
 	// Evidence is the index of the first evidence that has the range.
 	Evidence int
 	Records  int64
@@ -132,7 +133,7 @@ func (g *Gap) Grade() commitment.Grade {
 
 // HasRecords reports whether an export can read some records of a gap. Bundles keep the end of a range first.
 func (g *Gap) HasRecords() bool {
-	return g.Producer != nil || slices.ContainsFunc(keep.Sources(g.Partition), func(c *incident.Copy) bool {
+	return g.Producer != nil || slices.ContainsFunc(keep.Sources(g.Partition), func(c *model.Copy) bool {
 		holds := len(keep.Intact(g.Partition, c).Lacks(g.To-1, g.To, g.Epoch)) == 0
 		return holds && c.Log.Lacks(g.To-1, g.To, bundle.Records) == nil
 	})

@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // pendingBytes is the part of the memory budget for each pending record. It takes up to a quarter of that.
@@ -206,7 +207,7 @@ func (a *account) searchRange(l *replica.Log, from, to int64, use func(record), 
 			continue
 		case b.Control() || !b.Whole() || a.matched.hasAll(b.Base, b.Next()):
 			continue
-		case b.Attributes.Transactional() && a.stateIn(a.leader.Log, b.ProducerID, b.Base) != replica.TransactionCommitted:
+		case b.Attributes.Transactional() && a.stateIn(a.leader.Log, b.ProducerID, b.Base) != transactions.Committed:
 			continue
 		}
 		for found, err := range recordsOf(l, &b, a.decompressors.lost) {

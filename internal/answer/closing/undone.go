@@ -3,7 +3,7 @@ package closing
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/lists"
 )
@@ -66,7 +66,7 @@ func (a *account) addUncleanLeaders() {
 
 // endOfSharedRecords lowers an offset of a copy to the log end of each later unclean leader, in this evidence or an earlier
 // one. Above that end, the client may have deleted other records than those that a repair has since taken from this copy.
-func (a *account) endOfSharedRecords(c *incident.Copy, to int64) int64 {
+func (a *account) endOfSharedRecords(c *model.Copy, to int64) int64 {
 	epoch := c.EpochAt(to - 1)
 	for _, elected := range a.uncleanLeaders[a.key] {
 		if elected.epoch > epoch {
@@ -84,5 +84,5 @@ func (a *account) mayBeByRetention(offset int64) bool {
 	if state == nil || len(live) < len(state.Replicas) {
 		return true
 	}
-	return slices.ContainsFunc(live, func(c *incident.Copy) bool { return a.old.ExtentOf(c).Local >= offset })
+	return slices.ContainsFunc(live, func(c *model.Copy) bool { return a.old.ExtentOf(c).Local >= offset })
 }

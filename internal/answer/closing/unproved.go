@@ -7,7 +7,8 @@ import (
 
 	"kafsck/batch"
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
@@ -15,6 +16,8 @@ import (
 	"kafsck/internal/formats/receipt"
 	"kafsck/kraft"
 	"kafsck/replica"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // A fault can take the commit of a transaction from every disk. Its records then look like those of one that never
@@ -36,7 +39,7 @@ type undecided struct {
 
 // Uncollected is a range whose records a broker's bundle lacks.
 type Uncollected struct {
-	Broker incident.BrokerRef
+	Broker model.BrokerRef
 	bundle.Missing
 }
 
@@ -48,7 +51,7 @@ type disputedValues struct {
 	values []replica.Span
 }
 
-func undecidedIn(p *incident.Partition, tx *incident.Transactions) (u undecided) {
+func undecidedIn(p *model.Partition, tx *txns.Transactions) (u undecided) {
 	for _, c := range p.Crashes {
 		switch {
 		case c.Past:
@@ -79,7 +82,7 @@ func undecidedIn(p *incident.Partition, tx *incident.Transactions) (u undecided)
 		}
 	}
 	for _, m := range p.Missed {
-		if incident.IsDisputed(m) {
+		if model.IsDisputed(m) {
 			u.disputed = append(u.disputed, disputedValues{p.HolderOf(m).Dir, m.Values})
 		}
 	}
@@ -89,13 +92,13 @@ func undecidedIn(p *incident.Partition, tx *incident.Transactions) (u undecided)
 // mayHaveLostMarker reports whether a transaction hangs, or has records before a cut and no marker.
 func (u *undecided) mayHaveLostMarker(producer int64, t transaction) bool {
 	return slices.Contains(u.hanging, beginning{producer, t.First}) || slices.ContainsFunc(u.cuts, func(cut int64) bool {
-		return t.First < cut && (t.State == replica.TransactionOpen || cut <= t.Marker)
+		return t.First < cut && (t.State == transactions.Open || cut <= t.Marker)
 	})
 }
 
 // findUnproved finds the records that consumers do not get, although no file proves that they were aborted or deleted. The
 // export of a deleted topic has those too.
-func (a *account) findUnproved(sources []*incident.Copy, lacks []*lack) {
+func (a *account) findUnproved(sources []*model.Copy, lacks []*lack) {
 	u := a.undecided[a.key]
 	mayHaveSome := u.hasOpen || len(lacks)+len(u.cuts)+len(u.disputed) > 0
 	if a.recreated() || !mayHaveSome {
@@ -128,12 +131,12 @@ func (a *account) findUnproved(sources []*incident.Copy, lacks []*lack) {
 	}
 }
 
-func (a *account) hasOwnMarker(c *incident.Copy, t transaction) bool {
-	return t.First < 0 || (t.State != replica.TransactionOpen && incident.IsOwnMarker(a.old, c, t.ended(), t.First, t.ProducerEpoch))
+func (a *account) hasOwnMarker(c *model.Copy, t transaction) bool {
+	return t.First < 0 || (t.State != transactions.Open && txns.IsOwnMarker(a.old, c, t.ended(), t.First, t.ProducerEpoch))
 }
 
 // addUnproved notes those batches of a transaction without a marker of its own that the new log lacks or hides.
-func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, lacked keep.Holding) {
+func (a *account) addUnproved(c *model.Copy, producer int64, t transaction, lacked keep.Holding) {
 	end := t.Last + 1
 	lister := c
 	if c.Log.Lacks(t.First, end, bundle.Batches) != nil && a.holds(c, end-1) {
@@ -142,7 +145,7 @@ func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, l
 	isNew := false
 	for b := range a.blocksOf(lister.Log, t.First, end) {
 		if b.Summary && b.Base <= t.First { // the bundle shows only where the transaction began
-			b = replica.Block{Base: t.First, Last: t.First, Epoch: c.EpochAt(t.First), ProducerID: producer, ProducerEpoch: t.ProducerEpoch, Records: 1, Attributes: transactional}
+			b = block.Block{Base: t.First, Last: t.First, Epoch: c.EpochAt(t.First), ProducerID: producer, ProducerEpoch: t.ProducerEpoch, Records: 1, Attributes: transactional}
 		}
 		hasRecords := b.Records > 0 && !b.Control() && b.Whole()
 		if b.Summary || b.ProducerID != producer || !hasRecords {
@@ -158,21 +161,21 @@ func (a *account) addUnproved(c *incident.Copy, producer int64, t transaction, l
 	}
 }
 
-func hasAny(h keep.Holding, b *replica.Block) bool {
+func hasAny(h keep.Holding, b *block.Block) bool {
 	return spans.OverlapsMerged(h[b.Epoch], b.Base, b.Next()) || spans.OverlapsMerged(h[keep.AnyEpoch], b.Base, b.Next())
 }
 
 // isHidden reports whether the new log has a batch of t without a commit, after a fault that may have taken its marker.
-func (a *account) isHidden(c *incident.Copy, t transaction, b *replica.Block) bool {
+func (a *account) isHidden(c *model.Copy, t transaction, b *block.Block) bool {
 	if b.Next() <= a.expiredBelow || !hasAny(a.held, b) {
 		return false
 	}
 	now := a.transactionAt(a.leader.Log, b.ProducerID, b.Base)
-	if now.State == replica.TransactionCommitted && !now.unlisted {
+	if now.State == transactions.Committed && !now.unlisted {
 		return false
 	}
-	isAbortedAfterFault := now.State == replica.TransactionAborted &&
-		(!incident.IsOwnMarker(a.now, a.leader, now.ended(), b.Base, b.ProducerEpoch) || a.mayHaveCrashed(c, b.Epoch, now.Marker))
+	isAbortedAfterFault := now.State == transactions.Aborted &&
+		(!txns.IsOwnMarker(a.now, a.leader, now.ended(), b.Base, b.ProducerEpoch) || a.mayHaveCrashed(c, b.Epoch, now.Marker))
 	u := a.undecided[a.key]
 	awaitsAbort := slices.Contains(a.Open, OpenTransaction{a.now.Topic, a.now.Number, now.First})
 	return isAbortedAfterFault || awaitsAbort || u.mayHaveLostMarker(b.ProducerID, t)
@@ -180,29 +183,29 @@ func (a *account) isHidden(c *incident.Copy, t transaction, b *replica.Block) bo
 
 // mayHaveCrashed reports whether a copy is without a clean shutdown, and its partition had no leader between an epoch and a marker
 // of the new log. The copy of a crashed node can look like that of a running one.
-func (a *account) mayHaveCrashed(c *incident.Copy, epoch int32, marker int64) bool {
+func (a *account) mayHaveCrashed(c *model.Copy, epoch int32, marker int64) bool {
 	return !c.Log.Partition.LogDir.CleanShutdown && slices.ContainsFunc(a.now.Changes, func(x kraft.Change) bool {
 		return x.Leader < 0 && epoch < x.LeaderEpoch && x.LeaderEpoch <= a.leader.EpochAt(marker)
 	})
 }
 
 // wasSent reports whether a receipt shows that the operator has had all records of a batch sent again.
-func (a *account) wasSent(b *replica.Block) bool {
+func (a *account) wasSent(b *block.Block) bool {
 	x := lack{receipts: a.receiptsOf(&Gap{Piece: pieceOf(nil, b)})}
 	proof, end := x.proofOfOffsets(b.Base, b.Next())
 	return proof >= inOtherTopic && end == b.Next()
 }
 
-func pieceOf(c *incident.Copy, b *replica.Block) keep.Piece {
+func pieceOf(c *model.Copy, b *block.Block) keep.Piece {
 	return keep.Piece{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, Copy: c}
 }
 
-func (a *account) addDisputed(c *incident.Copy, list []disputedValues) {
+func (a *account) addDisputed(c *model.Copy, list []disputedValues) {
 	for _, x := range lists.Filter(list, func(x disputedValues) bool { return x.dir == c.Dir }) {
 		for _, s := range x.values {
 			for _, run := range c.Log.Lineage {
 				if from, to := max(run.From, s.From), min(run.To, s.To); from < to {
-					a.addUnsaved(c, &replica.Block{Base: from, Last: to - 1, Epoch: run.Epoch, Records: int32(to - from)})
+					a.addUnsaved(c, &block.Block{Base: from, Last: to - 1, Epoch: run.Epoch, Records: int32(to - from)})
 				}
 			}
 		}
@@ -211,7 +214,7 @@ func (a *account) addDisputed(c *incident.Copy, list []disputedValues) {
 
 // addUnsaved asks for the export of a batch, unless that is done, given up or impossible. It reports whether no other copy
 // has shown that batch before.
-func (a *account) addUnsaved(c *incident.Copy, b *replica.Block) (isNew bool) {
+func (a *account) addUnsaved(c *model.Copy, b *block.Block) (isNew bool) {
 	isNew = !hasAny(a.unproved[a.key], b)
 	a.unproved[a.key].Add(b.Epoch, b.Base, b.Next())
 	g := Gap{Piece: pieceOf(c, b), Partition: a.old, Evidence: a.evidence, Records: int64(b.Records)}

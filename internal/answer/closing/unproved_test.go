@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/keep"
 )
@@ -51,7 +52,7 @@ func TestUnprovedRecordsNeedAnExport(t *testing.T) {
 				exported.Exported = map[string]map[string]keep.Holding{"t-0": {g.Partition.TopicID: {g.Epoch: {g.Span}}}}
 			}
 			givenUp := options(t, "")
-			givenUp.Accepts = func(int, *incident.Partition, *closing.Gap) bool { return true }
+			givenUp.Accepts = func(int, *model.Partition, *closing.Gap) bool { return true }
 			for _, o := range []closing.Options{exported, givenUp} {
 				if r := check(o); len(r.Unsaved) > 0 || int64(len(r.Unproved)) != x.unsaved {
 					t.Errorf("once they are exported or given up, got %v to export and %v unproved", r.Unsaved, r.Unproved)

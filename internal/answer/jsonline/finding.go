@@ -2,7 +2,7 @@ package jsonline
 
 import (
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 )
 
@@ -63,12 +63,12 @@ func FindingOf(f *finding.Finding, broker func(name string) BrokerID) Finding {
 }
 
 // PartitionFindingOf returns the line of a finding in a partition.
-func PartitionFindingOf(p *incident.Partition, f *finding.Finding) Finding {
+func PartitionFindingOf(p *model.Partition, f *finding.Finding) Finding {
 	return FindingOf(f, func(name string) BrokerID { return brokerNamed(p, name) })
 }
 
 // brokerNamed returns the id of the partition's broker with this name.
-func brokerNamed(p *incident.Partition, name string) BrokerID {
+func brokerNamed(p *model.Partition, name string) BrokerID {
 	if p.Ruling.Leader != nil && p.Ruling.Leader.Name == name {
 		return BrokerOf(*p.Ruling.Leader)
 	}

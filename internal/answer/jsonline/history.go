@@ -1,6 +1,6 @@
 package jsonline
 
-import "kafsck/incident"
+import "kafsck/incident/history"
 
 // Leadership is a "leadership" line: the state of a partition after one metadata record.
 type Leadership struct {
@@ -47,7 +47,7 @@ type Churn struct {
 }
 
 // LeadershipOf returns the state of a partition after its change i.
-func LeadershipOf(p *incident.PartitionHistory, i int) Leadership {
+func LeadershipOf(p *history.PartitionHistory, i int) Leadership {
 	c := &p.Changes[i]
 	l := Leadership{Subject: About("leadership", p.Name, p.TopicID()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch, PartitionEpoch: c.PartitionEpoch,
 		ISR: OrEmpty(c.ISR), ELR: OrEmpty(c.ELR), LastKnownELR: OrEmpty(c.LastKnownELR), Replicas: OrEmpty(c.Replicas), Adding: OrEmpty(c.Adding), Removing: OrEmpty(c.Removing),
@@ -58,7 +58,7 @@ func LeadershipOf(p *incident.PartitionHistory, i int) Leadership {
 }
 
 // ChurnOf returns the totals of a partition's elections and ISR changes.
-func ChurnOf(p *incident.PartitionHistory) Churn {
+func ChurnOf(p *history.PartitionHistory) Churn {
 	n := &p.Churn
 	l := Churn{Subject: About("churn", p.Name, p.TopicID()), Elections: n.Elections, LeaderChanges: n.LeaderChanges, UncleanElections: n.Unclean,
 		ISRShrinks: n.Shrinks, ISRExpands: n.Expands, Reassigned: n.Reassigned, LeaderlessMs: n.LeaderlessMs, UnderMinISRMs: n.UnderMinISRMs, UnderMinISR: n.Under,

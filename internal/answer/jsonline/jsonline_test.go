@@ -6,13 +6,13 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/jsonline"
 )
 
 func TestLossKeepsUnknownValuesNull(t *testing.T) {
-	p := &incident.Partition{Name: "orders-0"}
-	loss := &incident.Loss{From: new(int64(100)), FirstMs: -1, LastMs: -1, Committed: commitment.Unknown}
+	p := &model.Partition{Name: "orders-0"}
+	loss := &model.Loss{From: new(int64(100)), FirstMs: -1, LastMs: -1, Committed: commitment.Unknown}
 	line := jsonline.LossOf(p, loss, nil)
 	if line.Type != "loss" || *line.From != 100 || line.To != nil || line.Records != nil || line.TopicID != nil || line.FirstTimestamp != nil {
 		t.Errorf("%+v", line)
@@ -23,15 +23,15 @@ func TestLossKeepsUnknownValuesNull(t *testing.T) {
 }
 
 func TestProofCoversTheLossUnlessItHasItsOwnRange(t *testing.T) {
-	loss := &incident.Loss{From: new(int64(100)), To: new(int64(200)), Evidence: []commitment.Evidence{{}, {From: 120, To: 130}}}
-	proofs := jsonline.LossOf(&incident.Partition{}, loss, nil).Evidence
+	loss := &model.Loss{From: new(int64(100)), To: new(int64(200)), Evidence: []commitment.Evidence{{}, {From: 120, To: 130}}}
+	proofs := jsonline.LossOf(&model.Partition{}, loss, nil).Evidence
 	if *proofs[0].From != 100 || *proofs[0].To != 200 || *proofs[1].From != 120 || *proofs[1].To != 130 {
 		t.Errorf("%+v", proofs)
 	}
 }
 
 func TestFindingNamesItsBrokerByID(t *testing.T) {
-	p := &incident.Partition{Copies: []*incident.Copy{{Broker: incident.BrokerRef{ID: 7, Known: true, Name: "7"}}}}
+	p := &model.Partition{Copies: []*model.Copy{{Broker: model.BrokerRef{ID: 7, Known: true, Name: "7"}}}}
 	for name, want := range map[string]jsonline.BrokerID{"7": int32(7), "backup": "backup", "": nil} {
 		line := jsonline.PartitionFindingOf(p, &finding.Finding{At: finding.Location{Broker: name, Position: -1}})
 		if line.Broker != want || line.Position != nil {

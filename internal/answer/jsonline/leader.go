@@ -3,10 +3,10 @@ package jsonline
 import (
 	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // PredictedLeader is a "predicted-leader" line: the outcome if one replica is elected.
@@ -88,12 +88,12 @@ type otherwiseLine struct {
 }
 
 type brokenTxnLine struct {
-	ProducerID    int64                    `json:"producerId"`
-	ProducerEpoch int16                    `json:"producerEpoch"`
-	From          int64                    `json:"from"`
-	Marker        int64                    `json:"marker"`
-	State         replica.TransactionState `json:"state"`
-	HeldBy        BrokerID                 `json:"heldBy"`
+	ProducerID    int64              `json:"producerId"`
+	ProducerEpoch int16              `json:"producerEpoch"`
+	From          int64              `json:"from"`
+	Marker        int64              `json:"marker"`
+	State         transactions.State `json:"state"`
+	HeldBy        BrokerID           `json:"heldBy"`
 }
 
 type strandedLine struct {
@@ -109,7 +109,7 @@ type strandedLine struct {
 func epochSource(repaired bool) string { return words.If(repaired, "regenerated", "files") }
 
 // PredictedLeaderOf returns the line of candidate i.
-func PredictedLeaderOf(p *incident.Partition, l *incident.Leadership, i int) PredictedLeader {
+func PredictedLeaderOf(p *model.Partition, l *model.Leadership, i int) PredictedLeader {
 	c := &l.Candidates[i]
 	out := PredictedLeader{Subject: AboutPartition("predicted-leader", p), Leader: BrokerOf(c.Copy.Broker), LeaderEpoch: c.Epoch,
 		KafkaVersion: l.Version.String(), EpochsFrom: epochSource(l.Repaired), Recommended: i == 0 && l.Best > 0, Tied: l.Best > 1 && i < l.Best,
@@ -146,7 +146,7 @@ func PredictedLeaderOf(p *incident.Partition, l *incident.Leadership, i int) Pre
 	return out
 }
 
-func followerOf(l *incident.Leadership, f *incident.FollowerFate) followerLine {
+func followerOf(l *model.Leadership, f *model.FollowerFate) followerLine {
 	out := followerLine{Broker: BrokerOf(f.Copy.Broker), Then: thenOf(f.Offline, f.Rebuild, f.Stuck), Reason: Text(f.Offline), LogEndOffset: f.State.LogEnd, HighWatermark: f.State.HighWatermark,
 		BelowHighWatermark: f.BelowHighWatermark, BatchBase: AtLeast0(f.Base), ThrownAwayRecords: f.ThrownAway, ThrownAwayBytes: f.ThrownAwayBytes, FetchedAgain: f.Again,
 		FetchBytes: f.FetchBytes, Keeps: keptOf(f.Kept)}
@@ -176,7 +176,7 @@ func thenOf(offline string, rebuild, stuck bool) string {
 	return "catch-up"
 }
 
-func keptOf(list []incident.KeptRange) []keptLine {
+func keptOf(list []model.KeptRange) []keptLine {
 	out := []keptLine{}
 	for _, k := range list {
 		out = append(out, keptLine{k.From, k.To, k.Kind})

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 type proofLine struct {
@@ -77,19 +77,19 @@ type causeLine struct {
 
 // groupLossLine is a consumer group that had read some of the lost records.
 type groupLossLine struct {
-	Group        string         `json:"group"`
-	ReadTo       int64          `json:"readTo"`
-	Position     *int64         `json:"position"`
-	LeaderEpoch  *int32         `json:"leaderEpoch"`
-	CommitTime   *string        `json:"commitTime"`
-	CommitTimeMs *int64         `json:"commitTimeMs"`
-	Meets        incident.Meets `json:"meets"`
-	PartsAt      *int64         `json:"partsAt"`
-	Why          string         `json:"why,omitempty"`
+	Group        string      `json:"group"`
+	ReadTo       int64       `json:"readTo"`
+	Position     *int64      `json:"position"`
+	LeaderEpoch  *int32      `json:"leaderEpoch"`
+	CommitTime   *string     `json:"commitTime"`
+	CommitTimeMs *int64      `json:"commitTimeMs"`
+	Meets        model.Meets `json:"meets"`
+	PartsAt      *int64      `json:"partsAt"`
+	Why          string      `json:"why,omitempty"`
 }
 
 // LossOf returns the line of a loss. leader is the broker that lacks the records, or nil.
-func LossOf(p *incident.Partition, x *incident.Loss, leader BrokerID) Loss {
+func LossOf(p *model.Partition, x *model.Loss, leader BrokerID) Loss {
 	epochs, areCertain := x.WrittenIn()
 	l := Loss{Subject: AboutPartition("loss", p), From: x.From, To: x.To, Records: x.Records, Epochs: OrEmpty(epochs), EpochsCertain: areCertain, Basis: x.Basis,
 		ToExact: x.ToExact && !x.MayEndLater(), About: x.Estimated, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: BrokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause}

@@ -1,7 +1,7 @@
 package jsonline
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/replica"
 )
 
@@ -43,7 +43,7 @@ type SetAside struct {
 }
 
 // ReplicaOf returns the line of a partition directory.
-func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
+func ReplicaOf(p *model.Partition, c *model.Copy) Replica {
 	l := Replica{Copy: AboutCopy("replica", p, c), State: string(c.State)}
 	if c.Log == nil {
 		return l
@@ -65,7 +65,7 @@ func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
 
 // SetAsideOf returns the line for files that a broker has renamed and no longer uses, such as
 // .deleted segments.
-func SetAsideOf(p *incident.Partition, c *incident.Copy) SetAside {
+func SetAsideOf(p *model.Partition, c *model.Copy) SetAside {
 	l := SetAside{Copy: AboutCopy("set-aside", p, c), State: string(c.State),
 		Files: len(c.Log.Segments), Bytes: LogBytes(c.Log)}
 	if c.Err == nil {

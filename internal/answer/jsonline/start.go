@@ -2,7 +2,7 @@ package jsonline
 
 import (
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 )
@@ -130,7 +130,7 @@ type FollowerLost struct {
 }
 
 // FollowerLostOf converts the ranges that a follower loses.
-func FollowerLostOf(list []incident.GoneRecords) []FollowerLost {
+func FollowerLostOf(list []model.GoneRecords) []FollowerLost {
 	out := []FollowerLost{}
 	for _, g := range list {
 		out = append(out, FollowerLost{g.From, g.To, g.Records, string(g.Committed), BrokersOf(g.HeldBy)})
@@ -139,7 +139,7 @@ func FollowerLostOf(list []incident.GoneRecords) []FollowerLost {
 }
 
 // BrokerStartOf returns the outcome of the next start of a broker.
-func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
+func BrokerStartOf(s *model.BrokerStart) BrokerStart {
 	l := BrokerStart{Type: "predicted-broker-start", Broker: BrokerOf(s.Broker), Kafka: s.Version.String(), KafkaDoubts: OrEmpty(s.Cluster.Contradicts(s.Version)), Outcome: string(s.Outcome), Why: Text(s.Why), File: Text(s.Where), Order: Text(s.Order),
 		BeforeLogs: s.BeforeLogs, Stops: s.Stops(), MetadataAbsent: s.MetadataAbsent, AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Advice: s.Advice, NotChecked: verdict.NotChecked, Dirs: []startDirPart{}}
 	if s.OldestRelease != (broker.Version{}) {
@@ -170,7 +170,7 @@ func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
 }
 
 // MetadataStartOf returns what a start does to the metadata log in d, which must have been loaded.
-func MetadataStartOf(s *incident.BrokerStart, d *broker.StartedDir) Start {
+func MetadataStartOf(s *model.BrokerStart, d *broker.StartedDir) Start {
 	m := startLineOf(d.Metadata, true)
 	m.Partition, m.Broker = d.Metadata.Partition.Name(), BrokerOf(s.Broker)
 	m.Outcome = string(d.Metadata.Loaded.Outcome)
@@ -181,7 +181,7 @@ func MetadataStartOf(s *incident.BrokerStart, d *broker.StartedDir) Start {
 }
 
 // StartOf returns what a start does to a partition directory. ps.Loaded must not be nil.
-func StartOf(p *incident.Partition, ps *incident.PartitionStart) Start {
+func StartOf(p *model.Partition, ps *model.PartitionStart) Start {
 	l := startLineOf(ps.StartedPartition, ps.Dir.Reached)
 	l.Partition, l.TopicID, l.Broker = p.Name, Text(p.TopicID), BrokerOf(ps.Start.Broker)
 	for _, g := range ps.Gone {
@@ -194,7 +194,7 @@ func StartOf(p *incident.Partition, ps *incident.PartitionStart) Start {
 
 // after fills in the effects of the start on the partition's records, and what happens after the
 // start.
-func (l *Start) after(ps *incident.PartitionStart) {
+func (l *Start) after(ps *model.PartitionStart) {
 	if c := ps.Cut; c.Bytes > 0 || c.Replaced > 0 {
 		l.Cut = &cutPart{c.Bytes, c.Records, c.Zeros, c.Torn, c.Replaced}
 	}

@@ -1,8 +1,10 @@
 package jsonline
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Transaction is a "transaction" line.
@@ -36,15 +38,15 @@ type Transaction struct {
 	Position        *int64  `json:"position"`
 
 	// These fields are set only for an open or hanging transaction.
-	Basis     *incident.HangingBasis `json:"basis,omitempty"`
-	Why       string                 `json:"why,omitempty"`
-	Decision  string                 `json:"decision,omitempty"`
-	LostIn    string                 `json:"markerMayBeLostIn,omitempty"`
-	Since     *string                `json:"since,omitempty"`
-	SinceMs   *int64                 `json:"sinceMs,omitempty"`
-	OpenMs    *int64                 `json:"openMs,omitempty"`
-	Uncertain string                 `json:"uncertain,omitempty"`
-	Abort     *abortLine             `json:"abort,omitempty"`
+	Basis     *txns.HangingBasis `json:"basis,omitempty"`
+	Why       string             `json:"why,omitempty"`
+	Decision  string             `json:"decision,omitempty"`
+	LostIn    string             `json:"markerMayBeLostIn,omitempty"`
+	Since     *string            `json:"since,omitempty"`
+	SinceMs   *int64             `json:"sinceMs,omitempty"`
+	OpenMs    *int64             `json:"openMs,omitempty"`
+	Uncertain string             `json:"uncertain,omitempty"`
+	Abort     *abortLine         `json:"abort,omitempty"`
 }
 
 type abortLine struct {
@@ -53,7 +55,7 @@ type abortLine struct {
 }
 
 // TransactionOf returns the line of a transaction in a copy.
-func TransactionOf(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) Transaction {
+func TransactionOf(p *model.Partition, c *model.Copy, x *transactions.Transaction, transactionalID string) Transaction {
 	l := Transaction{Copy: AboutCopy("transaction", p, c), DirState: string(c.State),
 		ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, FirstEpoch: x.FirstEpoch, State: string(x.State), From: AtLeast0(x.First),
 		LastOffset: AtLeast0(x.Last), Marker: AtLeast0(x.Marker), Coordinator: AtLeast0(x.CoordinatorEpoch), TransactionalID: Text(transactionalID),
@@ -78,14 +80,14 @@ func TransactionOf(p *incident.Partition, c *incident.Copy, x *replica.Transacti
 }
 
 // OpenTransactionOf returns the line of a transaction that is open or hanging in a copy.
-func OpenTransactionOf(p *incident.Partition, c *incident.Copy, x *incident.OpenTransaction) Transaction {
+func OpenTransactionOf(p *model.Partition, c *model.Copy, x *txns.OpenTransaction) Transaction {
 	t := TransactionOf(p, c, &x.Transaction, x.TransactionalID)
 	t.Since, t.SinceMs = Timestamp(x.SinceMs)
 	t.State, t.Why, t.Decision, t.OpenMs, t.Uncertain = x.StateText(), x.Why, x.Decision, AtLeast0(x.OpenMs), x.Uncertain
 	if x.Hanging {
 		t.Basis, t.LostIn = &x.Basis, x.LostIn
 		if c.State == replica.Live && x.Decision != "commit" {
-			t.Abort = &abortLine{incident.AbortCommand(p, x), incident.AbortCommandBefore30(p, x)}
+			t.Abort = &abortLine{txns.AbortCommand(p, x), txns.AbortCommandBefore30(p, x)}
 		}
 	}
 	return t

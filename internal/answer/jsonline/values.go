@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // BrokerID identifies a broker in JSON. It is the broker's id if that is known, and otherwise the
@@ -17,7 +17,7 @@ import (
 type BrokerID any
 
 // BrokerOf returns the id of a broker, or its name if the id is not known.
-func BrokerOf(b incident.BrokerRef) BrokerID {
+func BrokerOf(b model.BrokerRef) BrokerID {
 	if b.Known {
 		return b.ID
 	}
@@ -79,7 +79,7 @@ func AtLeast0[N int32 | int64](n N) *N {
 func OrEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
 // BrokersOf is BrokerOf for a list. It never returns nil.
-func BrokersOf(refs []incident.BrokerRef) []BrokerID {
+func BrokersOf(refs []model.BrokerRef) []BrokerID {
 	ids := make([]BrokerID, len(refs))
 	for i, b := range refs {
 		ids[i] = BrokerOf(b)
@@ -131,12 +131,12 @@ func About(lineType, partition, topicID string) Subject {
 }
 
 // AboutPartition is About with the name and the topic id of p.
-func AboutPartition(lineType string, p *incident.Partition) Subject {
+func AboutPartition(lineType string, p *model.Partition) Subject {
 	return About(lineType, p.Name, p.TopicID)
 }
 
 // BrokerOrNull is BrokerOf, but returns nil if there is no broker.
-func BrokerOrNull(b *incident.BrokerRef) BrokerID {
+func BrokerOrNull(b *model.BrokerRef) BrokerID {
 	if b == nil {
 		return nil
 	}
@@ -151,6 +151,6 @@ type Copy struct {
 }
 
 // AboutCopy begins a line of the given type about c.
-func AboutCopy(lineType string, p *incident.Partition, c *incident.Copy) Copy {
+func AboutCopy(lineType string, p *model.Partition, c *model.Copy) Copy {
 	return Copy{Subject: AboutPartition(lineType, p), Broker: BrokerOf(c.Broker), Dir: c.Dir}
 }

@@ -5,10 +5,11 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // The export from a folder judges the kept bundles anew. This file adds what it needs beyond the records that a start could
@@ -16,21 +17,21 @@ import (
 
 // otherLost returns the lost records that the pieces take from none of their holders. Leader epochs do not show that a
 // compacted log lacks a record, so Unkept can leave those out, or take their offsets from a copy that the cleaner has emptied.
-func otherLost(p *incident.Partition, pieces []Piece) (list []Piece) {
+func otherLost(p *model.Partition, pieces []Piece) (list []Piece) {
 	if len(p.Losses) == 0 {
 		return nil
 	}
 	sources := Sources(p)
-	kept := map[*incident.Copy][]replica.Span{}
+	kept := map[*model.Copy][]replica.Span{}
 	for _, x := range pieces {
 		lists.AppendAt(kept, x.Copy, x.Span)
 	}
 	for c, ranges := range kept {
 		kept[c] = spans.Merge(ranges)
 	}
-	for l := range incident.Pieces(p.Losses) {
+	for l := range model.Pieces(p.Losses) {
 		holders := HoldersOf(l, sources)
-		needsNothing := func(c *incident.Copy) bool { return c.Log.FromBundle() || spans.Contains(kept[c], *l.From, *l.To) }
+		needsNothing := func(c *model.Copy) bool { return c.Log.FromBundle() || spans.Contains(kept[c], *l.From, *l.To) }
 		if len(holders) > 0 && !slices.ContainsFunc(holders, needsNothing) {
 			list = append(list, Piece{replica.Span{From: *l.From, To: *l.To}, holders[0].EpochAt(*l.From), holders[0]})
 		}
@@ -39,7 +40,7 @@ func otherLost(p *incident.Partition, pieces []Piece) (list []Piece) {
 }
 
 // damageAfter returns the damaged offsets that the export reads together with the pieces.
-func damageAfter(p *incident.Partition, pieces []Piece) (list []Piece) {
+func damageAfter(p *model.Partition, pieces []Piece) (list []Piece) {
 	if len(p.Losses) == 0 {
 		return nil
 	}
@@ -53,9 +54,9 @@ func damageAfter(p *incident.Partition, pieces []Piece) (list []Piece) {
 
 // PastDamage extends a lost range over any damage directly after it, so that the export reports those bytes as skipped.
 // After a crash, damage at the end of a log is a write that never reached the disk, like a torn batch.
-func PastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {
+func PastDamage(p *model.Partition, log *replica.Log, to int64) int64 {
 	for _, a := range log.Anomalies.Kept {
-		isDamage := a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole
+		isDamage := a.Kind == anomaly.BadChecksum || a.Kind == anomaly.JunkBytes || a.Kind == anomaly.ZeroHole
 		follows := a.From == to && a.To > to
 		isUnwritten := a.To >= log.LogEndOffset && len(p.Crashes) > 0
 		if isDamage && follows && !isUnwritten {
@@ -66,16 +67,16 @@ func PastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {
 }
 
 // HoldersOf returns the sources that have the records of a loss.
-func HoldersOf(l *incident.Loss, sources []*incident.Copy) []*incident.Copy {
+func HoldersOf(l *model.Loss, sources []*model.Copy) []*model.Copy {
 	if l.From == nil || l.To == nil {
 		return nil
 	}
-	return lists.Filter(sources, func(c *incident.Copy) bool { return slices.Contains(l.Copies, c.Ref()) })
+	return lists.Filter(sources, func(c *model.Copy) bool { return slices.Contains(l.Copies, c.Ref()) })
 }
 
 // ToHash returns the ranges, of at most limit bytes each, whose record hashes show which records are lost. They are the same
 // offsets in every copy, and have no epoch.
-func ToHash(p *incident.Partition, limit int64) (list []Piece) {
+func ToHash(p *model.Partition, limit int64) (list []Piece) {
 	if len(p.Losses)+len(p.Divergences) == 0 {
 		return nil
 	}
@@ -94,7 +95,7 @@ func ToHash(p *incident.Partition, limit int64) (list []Piece) {
 
 // comparedOffsets covers the forks and the lost records. It reaches further only where a bundle without those hashes could
 // hide a loss that counts, because that reads much of each log.
-func comparedOffsets(p *incident.Partition, sources []*incident.Copy) replica.Span {
+func comparedOffsets(p *model.Partition, sources []*model.Copy) replica.Span {
 	all := replica.Span{From: math.MaxInt64, To: math.MinInt64}
 	add := func(from, to int64) {
 		all.From = min(all.From, from)
@@ -105,8 +106,8 @@ func comparedOffsets(p *incident.Partition, sources []*incident.Copy) replica.Sp
 			add(d.From, min(d.To, d.B.Log.LogEndOffset))
 		}
 	}
-	hasTransactions := slices.ContainsFunc(sources, func(c *incident.Copy) bool { return c.Log.HasTransactions() })
-	for l := range incident.Pieces(p.Losses) {
+	hasTransactions := slices.ContainsFunc(sources, func(c *model.Copy) bool { return c.Log.HasTransactions() })
+	for l := range model.Pieces(p.Losses) {
 		holders := HoldersOf(l, sources)
 		switch {
 		case len(holders) == 0:
@@ -123,7 +124,7 @@ func comparedOffsets(p *incident.Partition, sources []*incident.Copy) replica.Sp
 
 // isHiddenByCleaner reports whether only the keys show that a compacted log lacks some records of a loss, because it has
 // no batch of another leader epoch there.
-func isHiddenByCleaner(p *incident.Partition, l *incident.Loss, holder *incident.Copy) bool {
+func isHiddenByCleaner(p *model.Partition, l *model.Loss, holder *model.Copy) bool {
 	log := p.LossBaseline()
 	if !log.Readable() || !p.CompactedAt(*l.From) {
 		return false

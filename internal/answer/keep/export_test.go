@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/testing/scenario"
 )
@@ -24,7 +25,7 @@ func TestLostRecordsAreCollectedFromAHolder(t *testing.T) {
 		{"The export reads the damage after lost records too",
 			"create 1,2" + uncleanElection + "replica 2 e0:0..5 e1:5..7 ; replica 1 e0:0..10 ; damage batch=7 field=crc ; hw 10 ; clean",
 			"1 e0:5..7, 1 e0:8..10, 2 e1:5..7, 1 e0:7..8"},
-	}.Check(t, incident.Options{Stopped: true}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{Stopped: true}, func(p *model.Partition) string {
 		return describe(keep.ToCollect(t.Context(), p, keep.DefaultLimit))
 	})
 }
@@ -35,7 +36,7 @@ func TestATransactionWhoseMarkerIsInNoCopyIsCollectedFromTheLeader(t *testing.T)
 	scenario.Rules[string]{
 		{"A later marker has aborted it", "create 1,2" + uncleanElection + "replica 1" + begun + "hw 9 \n" + leader, "2 e0:3..5"},
 		{"Without a loss, nothing is needed", "create 1,2 \n fence 1 ; leader 2 isr=2 \n replica 1" + begun + "hw 5 \n" + leader, ""},
-	}.Check(t, incident.Options{Running: []int32{2}, Hanging: true}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{Running: []int32{2}, Hanging: true}, func(p *model.Partition) string {
 		return describe(keep.ToCollect(t.Context(), p, keep.DefaultLimit))
 	})
 }
@@ -59,7 +60,7 @@ func TestToHash(t *testing.T) {
 		{"Leader epochs can show a fork in a compacted log", compacted + forked + "e1:5..15", "2 5..10, 1 5..10"},
 		{"Where the cleaner has hidden it, the newest record of a key can lie anywhere", compacted + forked + "e1:8..15", "2 0..15, 1 0..10"},
 		{"A range above the limit is left out", compacted + forked + "e1:8..60", "1 0..10"},
-	}.Check(t, incident.Options{Running: []int32{2}, Hanging: true}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{Running: []int32{2}, Hanging: true}, func(p *model.Partition) string {
 		var list []string
 		for _, x := range keep.ToHash(p, limit) {
 			list = append(list, fmt.Sprintf("%s %d..%d", x.Copy.Broker.Name, x.From, x.To))

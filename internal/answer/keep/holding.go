@@ -9,9 +9,10 @@ import (
 	"slices"
 
 	"kafsck/check"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Holding is a set of records of one partition. It maps each leader epoch to ascending ranges of offsets.
@@ -81,11 +82,11 @@ func (h Holding) All() iter.Seq2[int32, replica.Span] {
 }
 
 // damage are the anomalies at which log recovery truncates a log.
-var damage = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.TornTail, replica.ZeroTail}
+var damage = []anomaly.Kind{anomaly.BadChecksum, check.UnknownMagic, anomaly.JunkBytes, anomaly.ZeroHole, anomaly.TornTail, anomaly.ZeroTail}
 
 // Intact returns the records that a copy has in intact batches. In a compacted log, that includes the offsets that the
 // cleaner has emptied.
-func Intact(p *incident.Partition, c *incident.Copy) Holding {
+func Intact(p *model.Partition, c *model.Copy) Holding {
 	l := c.Log
 	h := Holding{}
 	for _, r := range l.Lineage {
@@ -106,8 +107,8 @@ func Intact(p *incident.Partition, c *incident.Copy) Holding {
 	for _, a := range l.Anomalies.Kept {
 		// A segment that lost its end in a crash leaves a gap too, but only where nothing was flushed or cleaned.
 		mayBeCleaned := p.Compacted() || (l.Sparse && !l.IsUnexplainedGap(a))
-		leftByCleaner := mayBeCleaned && (a.Kind == replica.Gap || a.From < max(cleaned, flushed(l)))
-		gap := (a.Kind == replica.Gap || a.Kind == replica.SegmentGap) && !leftByCleaner
+		leftByCleaner := mayBeCleaned && (a.Kind == anomaly.Gap || a.From < max(cleaned, flushed(l)))
+		gap := (a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap) && !leftByCleaner
 		lacksRecords := gap || slices.Contains(damage, a.Kind)
 		if a.File == nil && a.From >= 0 && lacksRecords {
 			h.Remove(a.From, a.To)
@@ -125,7 +126,7 @@ func flushed(l *replica.Log) int64 {
 
 // afterStart returns the records that a live replica is sure to have once its broker has loaded it. It includes the
 // offsets that retention or a request has deleted, which no replica has to keep.
-func afterStart(p *incident.Partition, c *incident.Copy) Holding {
+func afterStart(p *model.Partition, c *model.Copy) Holding {
 	l := c.Log
 	h := Intact(p, c)
 	for _, a := range l.Anomalies.Kept {

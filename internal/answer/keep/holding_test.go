@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/testing/scenario"
 )
@@ -75,7 +76,7 @@ func TestIntact(t *testing.T) {
 		{"The cleaner may remove the end of a segment", compacted + "replica 1 e0:0..3 ; segment 6 ; records e0:6..9 ; cleaner 6", "e0:0..9"},
 		{"A crash may remove an end that was neither flushed nor cleaned", compacted + "replica 1 e0:0..3 ; segment 6 ; records e0:6..9 ; recovery 2", "e0:0..3 e0:6..9"},
 		{"Damage counts in a compacted log too", compacted + "replica 1 e0:0..9 ; damage batch=4 field=crc ; cleaner 9", "e0:0..4 e0:5..9"},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{}, func(p *model.Partition) string {
 		var ranges []string
 		for epoch, s := range keep.Intact(p, p.Copies[0]).All() {
 			ranges = append(ranges, fmt.Sprintf("e%d:%d..%d", epoch, s.From, s.To))

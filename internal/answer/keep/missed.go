@@ -1,13 +1,13 @@
 package keep
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 )
 
 // missedPieces returns the records that a replica keeps because it has missed a tombstone or a marker. Leader epochs do not
 // show that the other replicas lack them, and they are gone once that replica fetches the partition again.
-func missedPieces(p *incident.Partition) (list []Piece) {
+func missedPieces(p *model.Partition) (list []Piece) {
 	for _, m := range p.Missed {
 		c := p.HolderOf(m)
 		for _, run := range c.Log.Lineage {

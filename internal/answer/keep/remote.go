@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
 
 // Served returns the records that a replica has in intact batches or in remote storage.
-func Served(p *incident.Partition, c *incident.Copy) Holding {
+func Served(p *model.Partition, c *model.Copy) Holding {
 	h := Holding{}
 	for _, r := range p.RemotePartOf(c).Epochs {
 		h.Add(r.Epoch, r.From, r.To)
@@ -26,7 +26,7 @@ func Served(p *incident.Partition, c *incident.Copy) Holding {
 
 // belowSegments returns what a live replica accounts for below the offsets that its segments serve. An offset there has
 // been deleted only if the log is shown to begin after it. Otherwise the replica has only the record of its own epoch.
-func belowSegments(p *incident.Partition, c *incident.Copy) Holding {
+func belowSegments(p *model.Partition, c *model.Copy) Holding {
 	l := c.Log
 	h := Holding{}
 	remote := p.RemotePartOf(c)
@@ -44,7 +44,7 @@ func belowSegments(p *incident.Partition, c *incident.Copy) Holding {
 		}
 	case len(l.CredibleLoaded()) > 0: // the older segments may not have been copied
 		start = min(start, p.ExtentOf(c).Recorded)
-		for _, r := range incident.EpochRanges(l.CredibleLoaded(), replica.Span{From: start, To: remote.To}) {
+		for _, r := range model.RangesOf(l.CredibleLoaded(), replica.Span{From: start, To: remote.To}) {
 			h.Add(r.Epoch, r.From, r.To)
 		}
 	default:
@@ -61,7 +61,7 @@ func belowSegments(p *incident.Partition, c *incident.Copy) Holding {
 
 // unknownPart returns the offsets below its segments at which a log may have records whose leader epochs no input shows.
 // If there are none, both ends are the start of those segments.
-func unknownPart(p *incident.Partition, c *incident.Copy) replica.Span {
+func unknownPart(p *model.Partition, c *model.Copy) replica.Span {
 	l := c.Log
 	if unknown := p.RemotePartOf(c).Unknown; unknown.From < unknown.To {
 		return unknown
@@ -75,8 +75,8 @@ func unknownPart(p *incident.Partition, c *incident.Copy) replica.Span {
 }
 
 // IsUncompared reports whether a piece is in danger only for want of the leader epochs of some replica's oldest offsets.
-func IsUncompared(p *incident.Partition, x Piece) bool {
-	return slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+func IsUncompared(p *model.Partition, x Piece) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool {
 		unknown := unknownPart(p, c)
 		return max(unknown.From, x.From) < min(unknown.To, x.To)
 	})
@@ -85,7 +85,7 @@ func IsUncompared(p *incident.Partition, x Piece) bool {
 // leftByFailover returns the records of a copy that are proved never committed, at offsets which a tiered replica has
 // since moved to the remote tier. They lie above the copy's high watermark, and the metadata show every leader since they
 // were written, none of which was elected uncleanly or after a crash of all in-sync replicas.
-func leftByFailover(p *incident.Partition, c *incident.Copy) Holding {
+func leftByFailover(p *model.Partition, c *model.Copy) Holding {
 	h := Holding{}
 	if p.Stale || len(p.Crashes) > 0 {
 		return h

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/testing/scenario"
 )
@@ -30,9 +31,9 @@ func TestUnkeptBelowTheLeadersSegments(t *testing.T) {
 		{"It proves nothing below the high watermark", tiered + failover + old + leader + "epochs 0:0 1:3 ; logstart 0", answer{"1 e0:3..5", false, false}},
 		{"What cannot be compared is kept", tiered + unclean + old + leader + "logstart 0", answer{"1 e0:0..10", true, true}},
 		{"Segments that were not copied have not expired", "create 1,2 \n" + unclean + old + leader + "epochs 0:0 1:5", answer{"1 e0:5..10", true, false}},
-	}.Check(t, incident.Options{Running: []int32{2}}, func(p *incident.Partition) answer {
+	}.Check(t, incident.Options{Running: []int32{2}}, func(p *model.Partition) answer {
 		pieces := keep.Unkept(p)
-		holds := func(test func(*incident.Partition, keep.Piece) bool) bool {
+		holds := func(test func(*model.Partition, keep.Piece) bool) bool {
 			return slices.ContainsFunc(pieces, func(x keep.Piece) bool { return test(p, x) })
 		}
 		return answer{describe(pieces), holds(keep.IsAbandoned), holds(keep.IsUncompared)}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/scenario"
@@ -22,7 +23,7 @@ func describe(pieces []keep.Piece) string {
 	return strings.Join(list, ", ")
 }
 
-func unkept(p *incident.Partition) string { return describe(keep.Unkept(p)) }
+func unkept(p *model.Partition) string { return describe(keep.Unkept(p)) }
 
 func TestUnkeptWhileAllBrokersAreDown(t *testing.T) {
 	const complete = "create 1,2,3 ; replica 1 e0:0..10 ; "
@@ -72,7 +73,7 @@ func TestUnkeptWhileBroker2Runs(t *testing.T) {
 		{"A running follower is not trusted", "create 1,2 ; replica 2 e0:0..10 ; replica 1 e0:0..6 ; clean", answer{"2 e0:6..10", false}},
 		{"Metadata that are older than a log do not say who leads", "create 2,1 ; replica 2 e0:0..10 ; replica 1 e0:0..5 e3:5..7", answer{"2 e0:5..10, 1 e3:5..7", false}},
 		{"Without metadata, no leader is trusted", "replica 2 e0:0..10 ; replica 1 e0:0..6", answer{"2 e0:6..10", false}},
-	}.Check(t, incident.Options{Running: []int32{2}}, func(p *incident.Partition) answer {
+	}.Check(t, incident.Options{Running: []int32{2}}, func(p *model.Partition) answer {
 		return answer{unkept(p), keep.TrustedLeader(p) != nil}
 	})
 }
@@ -120,7 +121,7 @@ func TestToCollect(t *testing.T) {
 			"create 1,2 ; replica 1 e0:0..3" + transaction + " ; replica 2 e0:0..3" + transaction, "1 e0:3..5"},
 		{"Each history of a deleted topic is collected from its start",
 			"create 1,2 \n fence 1 ; leader 2 isr=2 ; replica 1 e0:0..10 ; replica 2 e0:0..5 e1:5..7 \n delete", "2 e0:0..5, 2 e1:5..7, 1 e0:5..10, 1 e0:0..5"},
-	}.Check(t, incident.Options{Stopped: true, Hanging: true}, func(p *incident.Partition) string {
+	}.Check(t, incident.Options{Stopped: true, Hanging: true}, func(p *model.Partition) string {
 		return describe(keep.ToCollect(t.Context(), p, limit))
 	})
 }

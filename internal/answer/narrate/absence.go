@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/absence"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
@@ -47,7 +47,7 @@ func Absence(c *absence.Copy, cause absence.Cause) (reason, evidence string) {
 // shownSettings is how many changes of a setting an answer lists.
 const shownSettings = 4
 
-func whyDeleted(c *absence.Copy, d *incident.Deletion) string {
+func whyDeleted(c *absence.Copy, d *model.Deletion) string {
 	if d != nil {
 		what := words.If(d.From < 0, fmt.Sprint("all that were left below ", d.To), words.Offsets(d.From, d.To))
 		return fmt.Sprintf("Kafka deleted %s %s%s (%s).", what, d.Why(), words.Prefixed(", ", words.Period(d.FirstMs, d.LastMs)), d.Line.Source())
@@ -91,7 +91,7 @@ func whyDamaged(cause absence.Cause) string {
 	return "kafsck loss says whether another copy has the records."
 }
 
-func whyLost(l *incident.Loss) string {
+func whyLost(l *model.Loss) string {
 	text := "The cause: " + cmp.Or(Causes[l.Cause], l.Cause) + electedAt(l) + "."
 	if len(l.HeldBy) > 0 {
 		text += " The records are still on " + Brokers(l.HeldBy) + "."
@@ -99,7 +99,7 @@ func whyLost(l *incident.Loss) string {
 	return text + " kafsck loss shows the evidence."
 }
 
-func electedAt(l *incident.Loss) string {
+func electedAt(l *model.Loss) string {
 	if e := l.Election; e != nil && e.TimeMs > 0 {
 		return words.If(e.FromSnapshot, ", by ", ", at ") + words.Time(e.TimeMs)
 	}
@@ -116,7 +116,7 @@ func whyUnknown(c *absence.Copy, cause absence.Cause) string {
 	case absence.LeaderAbsent:
 		return ends + ", but the leader may have more: " + c.Ruling.Reason + "."
 	case absence.MaybeLost:
-		if l := cause.Loss; l != nil && l.Cause == incident.CauseUnclean {
+		if l := cause.Loss; l != nil && l.Cause == model.CauseUnclean {
 			return ends + ", but more may have been lost in an unclean election" + electedAt(l) + ". kafsck loss shows the evidence."
 		}
 		return ends + ", but it may have been longer. kafsck loss says whether records are lost."
@@ -125,6 +125,6 @@ func whyUnknown(c *absence.Copy, cause absence.Cause) string {
 }
 
 // Reused says that offsets had the records of a loss before their present ones. It follows the offsets, and is not escaped.
-func Reused(l *incident.Loss) string {
+func Reused(l *model.Loss) string {
 	return "reused; what was written there before is lost" + words.When(l.Committed != commitment.Yes, ", but not proved to have been committed") + ". " + whyLost(l)
 }

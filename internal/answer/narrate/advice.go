@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
 	"kafsck/logdir"
@@ -15,14 +15,14 @@ import (
 
 // DumpCommand returns the command that prints a partition's first lost records that still exist in some copy, along
 // with the other records lost in the same event. It returns "" if no copy has any lost records.
-func DumpCommand(typed func(path string) string, x *incident.Partition) string {
+func DumpCommand(typed func(path string) string, x *model.Partition) string {
 	for _, grade := range []commitment.Grade{commitment.Yes, commitment.Unknown} {
 		for i := range x.Losses {
 			first := &x.Losses[i]
 			if first.Committed != grade || first.Basis != "copy" {
 				continue
 			}
-			var fork []incident.Loss
+			var fork []model.Loss
 			for _, l := range x.Losses[i:] {
 				sameFork := l.Election != nil && first.Election != nil && *l.Election == *first.Election
 				if l.Basis == "copy" && l.Counts() && (len(fork) == 0 || sameFork || l.Cause == first.Cause && *l.From == *fork[len(fork)-1].To) {
@@ -36,21 +36,21 @@ func DumpCommand(typed func(path string) string, x *incident.Partition) string {
 }
 
 // DumpLoss returns the command that prints the records of a loss, or "" if no copy holds them.
-func DumpLoss(typed func(path string) string, x *incident.Partition, l *incident.Loss) string {
+func DumpLoss(typed func(path string) string, x *model.Partition, l *model.Loss) string {
 	if l.Basis != "copy" {
 		return ""
 	}
-	return dumpLosses(typed, x, []incident.Loss{*l})
+	return dumpLosses(typed, x, []model.Loss{*l})
 }
 
 // dumpLosses returns the command that prints the records of losses, which are in ascending order. In a compacted
 // partition each replica may have different lost records, so the command may read several replicas.
-func dumpLosses(typed func(path string) string, x *incident.Partition, losses []incident.Loss) string {
+func dumpLosses(typed func(path string) string, x *model.Partition, losses []model.Loss) string {
 	const mostFiles = 3 // if a replica has more files than this, the command names its directory instead
-	var copies []incident.CopyRef
-	files := map[incident.CopyRef][]string{}
-	for _, l := range slices.Backward(slices.Collect(incident.Pieces(losses))) { // the longest copy first
-		at := max(slices.IndexFunc(l.Copies, func(c incident.CopyRef) bool { return files[c] != nil }), 0)
+	var copies []model.CopyRef
+	files := map[model.CopyRef][]string{}
+	for _, l := range slices.Backward(slices.Collect(model.Pieces(losses))) { // the longest copy first
+		at := max(slices.IndexFunc(l.Copies, func(c model.CopyRef) bool { return files[c] != nil }), 0)
 		for _, f := range slices.Backward(holding(x, l.Copies[at], *l.From, *l.To)) {
 			c := l.Copies[at]
 			if files[c] == nil {
@@ -80,7 +80,7 @@ func dumpLosses(typed func(path string) string, x *incident.Partition, losses []
 }
 
 // holding returns the segment files of a copy that contain the offsets [from, to).
-func holding(x *incident.Partition, ref incident.CopyRef, from, to int64) []*logdir.File {
+func holding(x *model.Partition, ref model.CopyRef, from, to int64) []*logdir.File {
 	for _, c := range x.Copies {
 		if c.Err != nil || c.Log == nil || c.Broker != ref.Broker || c.State != ref.State || len(c.Log.Segments) == 0 {
 			continue

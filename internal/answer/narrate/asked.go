@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -19,8 +19,8 @@ func askedHeadline(v *verdict.Case) (word, text string) {
 	a := &v.Asked
 	who := a.Broker.Label()
 	intact := words.If(v.LossOnly, "no loss was found on ", "no damage was found on ") + who
-	behind := len(a.With(incident.AskedCatchingUp))
-	synced := len(a.With(incident.AskedSynced))
+	behind := len(a.With(model.AskedCatchingUp))
+	synced := len(a.With(model.AskedSynced))
 	switch {
 	case v.IsDone() && synced == 0:
 		return v.Quick.Word("DONE"), who + " runs, and has no partition"
@@ -34,20 +34,20 @@ func askedHeadline(v *verdict.Case) (word, text string) {
 		return verdict.NotComparedWord, intact + ", but " + words.Comma(len(a.Uncompared())) + " of " + words.Partitions(len(a.Replicas)) + " could not be compared"
 	case a.IsLocked:
 		return v.Quick.Word("OK"), intact + ", and it is in sync in the " + words.Partitions(synced) + " of this run"
-	case len(a.With(incident.AskedFollowerLonger)) > 0:
+	case len(a.With(model.AskedFollowerLonger)) > 0:
 		return verdict.AtRisk.Word(), "the start of " + who + " would truncate other replicas"
 	}
 	return v.Quick.Word("OK"), intact + ", and the comparison with the cluster shows no committed record that only it has"
 }
 
 // whyUncompared has the cause for each outcome that is no comparison.
-var whyUncompared = map[incident.AskedOutcome]string{
-	incident.AskedNotShown:     "the topic was deleted, or this user may not see it",
-	incident.AskedOtherTopic:   "the cluster has another topic id for it",
-	incident.AskedUnanswered:   "the leader has not answered",
-	incident.AskedUnrelated:    "the leader's epochs do not show where the logs part",
-	incident.AskedUnled:        "there is no leader",
-	incident.AskedFollowerDown: "there is no leader, and another replica is down",
+var whyUncompared = map[model.Outcome]string{
+	model.AskedNotShown:     "the topic was deleted, or this user may not see it",
+	model.AskedOtherTopic:   "the cluster has another topic id for it",
+	model.AskedUnanswered:   "the leader has not answered",
+	model.AskedUnrelated:    "the leader's epochs do not show where the logs part",
+	model.AskedUnled:        "there is no leader",
+	model.AskedFollowerDown: "there is no leader, and another replica is down",
 }
 
 // ClusterAnswer returns the sentences on what the running cluster has shown, apart from the losses.
@@ -72,23 +72,23 @@ func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 		sentences = append(sentences, fmt.Sprintf("%s has taken %s offline, with %s. Its server log has the cause, and only a restart brings that back.",
 			words.Capital(a.Broker.Label()), offlineDirs(a), words.Few(a.Offline, namedReplicas)))
 	}
-	say(a.With(incident.AskedUnassigned), "The cluster no longer assigns %s to this broker, so that log is only left over.", name)
+	say(a.With(model.AskedUnassigned), "The cluster no longer assigns %s to this broker, so that log is only left over.", name)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.WasShortened }),
 		"Kafka has deleted old records of %s here that the leader still has, as after a change of the retention. They go once this broker leads.", name)
 	if !hasBatches {
 		say(covered(v), "The leader's log covers the offsets that this broker lacks in %s.", ledBy)
 	}
-	say(lists.Without(a.With(incident.AskedCatchingUp), func(x verdict.AskedReplica) bool { return x.State.StuckAt != nil }), "Still catching up: %s.", distance)
+	say(lists.Without(a.With(model.AskedCatchingUp), func(x verdict.AskedReplica) bool { return x.State.StuckAt != nil }), "Still catching up: %s.", distance)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return len(x.NeverSaved) > 0 }),
 		"Not restored, because no intact copy had them: %s. Replay those records from upstream.", neverSaved)
 	say(a.Stuck(), "Not catching up: %s.", stuck)
 	say(a.WithHoleInLeader(), "The leader itself lacks offsets, which a refetch cannot bring: %s.", hole)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.HadUncleanElection }),
 		"An earlier leader of %s was elected uncleanly. This disk shows no record that it has cost.", name)
-	say(a.With(incident.AskedFollowerLonger), "A start would truncate a longer replica of %s.", longerFollower)
+	say(a.With(model.AskedFollowerLonger), "A start would truncate a longer replica of %s.", longerFollower)
 	truncated := words.If(a.IsLocked, "has truncated ", "truncates ") + words.Quantity(a.TruncatedRecords(), "record")
 	say(tails, "The start "+truncated+" above the high watermark, as after an ordinary failover: %s. Nothing shows that they were committed.", tail)
-	say(a.With(incident.AskedPassed), "The leader's log of %s begins after this one ends, so Kafka rebuilds it. That is no loss, but does not exclude one.", name)
+	say(a.With(model.AskedPassed), "The leader's log of %s begins after this one ends, so Kafka rebuilds it. That is no loss, but does not exclude one.", name)
 	var byCause lists.Groups[string, verdict.AskedReplica]
 	for _, x := range a.Uncompared() {
 		byCause.Add(whyNotCompared(a, x), x)
@@ -126,7 +126,7 @@ func fewReplicas(list []verdict.AskedReplica, describe func(verdict.AskedReplica
 }
 
 func whyNotCompared(a *verdict.Asked, x verdict.AskedReplica) string {
-	if x.Outcome != incident.AskedUnanswered {
+	if x.Outcome != model.AskedUnanswered {
 		return whyUncompared[x.Outcome]
 	}
 	if a.Broker.Is(x.State.Leader) && !a.IsLocked {
@@ -142,9 +142,9 @@ func whyNotCompared(a *verdict.Asked, x verdict.AskedReplica) string {
 func covered(v *verdict.Case) []verdict.AskedReplica {
 	lacksRecords := map[string]bool{}
 	for _, log := range v.Restart.OwnLogs {
-		lacksRecords[log.Name] = log.EndsEarly() || log.AtStart >= incident.KeepsHole
+		lacksRecords[log.Name] = log.EndsEarly() || log.AtStart >= model.KeepsHole
 	}
-	return lists.Filter(v.Asked.With(incident.AskedFollows), func(x verdict.AskedReplica) bool { return lacksRecords[x.Name] && v.Gone.Partitions == 0 })
+	return lists.Filter(v.Asked.With(model.AskedFollows), func(x verdict.AskedReplica) bool { return lacksRecords[x.Name] && v.Gone.Partitions == 0 })
 }
 
 func ledBy(x verdict.AskedReplica) string {

@@ -7,15 +7,16 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
-func keptProse(kept []incident.KeptRange) string {
+func keptProse(kept []model.KeptRange) string {
 	var parts []string
 	for i, k := range kept {
 		if i == 3 {
@@ -34,7 +35,7 @@ var keptNames = map[diff.Kind]string{
 }
 
 // Truncations returns a table cell that says where the followers truncate, grouped by outcome.
-func Truncations(c *incident.Candidacy) string {
+func Truncations(c *model.Candidacy) string {
 	var outcomes lists.Groups[string, string]
 	for _, f := range c.Followers {
 		outcomes.Add(truncationCell(&f), f.Copy.Broker.Name)
@@ -46,7 +47,7 @@ func Truncations(c *incident.Candidacy) string {
 	return strings.Join(cells, "; ")
 }
 
-func truncationCell(f *incident.FollowerFate) string {
+func truncationCell(f *model.FollowerFate) string {
 	switch {
 	case f.Offline != "":
 		return "offline"
@@ -61,7 +62,7 @@ func truncationCell(f *incident.FollowerFate) string {
 }
 
 // CandidateStatus lists what applies to a candidate, most important first.
-func CandidateStatus(c *incident.Candidacy) (status []string) {
+func CandidateStatus(c *model.Candidacy) (status []string) {
 	if c.Leads || c.Eligible {
 		status = append(status, words.If(c.Leads, "leads", "eligible"))
 	}
@@ -73,7 +74,7 @@ func CandidateStatus(c *incident.Candidacy) (status []string) {
 
 // Candidate says what is lost and what each follower does if c leads. command returns the command
 // line of another verb on the same inputs.
-func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb string, extra ...string) string) (out Lines) {
+func Candidate(x *model.Partition, c *model.Candidacy, command func(verb string, extra ...string) string) (out Lines) {
 	switch {
 	case c.RepairFirst:
 		out.At(LevelDamage, "cannot lead", c.CannotLead+". Its log directory would go offline. The rows below assume that leader-epoch-checkpoint has been regenerated")
@@ -87,7 +88,7 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 	totals := verdict.Total(x.Topic, c.Losses)
 	for _, grade := range []commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No} {
 		if s := RangesOf(c.Losses, grade); s.Losses > 0 {
-			losses := lists.Without(c.Losses, func(l incident.Loss) bool { return l.Committed != grade })
+			losses := lists.Without(c.Losses, func(l model.Loss) bool { return l.Committed != grade })
 			out.At(GradeLevel(grade), gradeLabels[grade], totals.OfGrade(grade).Phrase(gradeWords[grade])+": "+s.Where()+", "+HeldBy(losses)+gradeTails[grade])
 		}
 	}
@@ -129,7 +130,7 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 }
 
 // IfLeads returns the heading for the details of a candidate.
-func IfLeads(l *incident.Leadership, c *incident.Candidacy) string {
+func IfLeads(l *model.Leadership, c *model.Candidacy) string {
 	name := c.Copy.Broker.Name
 	switch {
 	case c.Leads && l.Known:
@@ -145,7 +146,7 @@ func IfLeads(l *incident.Leadership, c *incident.Candidacy) string {
 }
 
 // onlyInDeletedFiles warns of lost records that survive only in .deleted files.
-func onlyInDeletedFiles(l *incident.Loss) string {
+func onlyInDeletedFiles(l *model.Loss) string {
 	if !l.Counts() || len(l.Copies) == 0 {
 		return ""
 	}
@@ -160,14 +161,14 @@ func onlyInDeletedFiles(l *incident.Loss) string {
 }
 
 var (
-	markerWords = map[replica.TransactionState]string{replica.TransactionCommitted: "COMMIT", replica.TransactionAborted: "ABORT"}
+	markerWords = map[transactions.State]string{transactions.Committed: "COMMIT", transactions.Aborted: "ABORT"}
 	gradeLabels = map[commitment.Grade]string{commitment.Yes: "lost", commitment.Unknown: "maybe lost", commitment.No: "not lost"}
 	gradeWords  = map[commitment.Grade]string{commitment.Yes: "committed ", commitment.Unknown: "", commitment.No: ""}
 	gradeTails  = map[commitment.Grade]string{commitment.Unknown: "; nothing proves that they were committed", commitment.No: "; they were never committed, but acks=1 producers may have had an acknowledgement"}
 )
 
 // followerProse says what a follower does under the new leader.
-func followerProse(f *incident.FollowerFate) string {
+func followerProse(f *model.FollowerFate) string {
 	if f.Offline != "" {
 		return "does not start: " + f.Offline
 	}
@@ -207,7 +208,7 @@ func followerProse(f *incident.FollowerFate) string {
 }
 
 // decidedBy says what determines the truncation offset, if it is not the leader epoch.
-func decidedBy(f *incident.FollowerFate) string {
+func decidedBy(f *model.FollowerFate) string {
 	switch f.How {
 	case broker.CutByHighWatermark:
 		return " (by its high watermark, because it has no leader epochs)"
@@ -217,7 +218,7 @@ func decidedBy(f *incident.FollowerFate) string {
 	return ""
 }
 
-func discardedProse(f *incident.FollowerFate) string {
+func discardedProse(f *model.FollowerFate) string {
 	if f.ThrownAway == 0 && f.ThrownAwayBytes == 0 {
 		return ""
 	}
@@ -233,7 +234,7 @@ func discardedProse(f *incident.FollowerFate) string {
 	return s
 }
 
-func groupsProse(c *incident.Candidacy) string {
+func groupsProse(c *model.Candidacy) string {
 	var beyond, inside, maybe []string
 	for _, g := range c.Groups {
 		word := fmt.Sprintf("%s (at offset %d)", g.Group, g.Position)

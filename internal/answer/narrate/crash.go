@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -23,7 +23,7 @@ func CrashHappened(e *verdict.CrashEvent) string {
 }
 
 // CrashOfPartition describes one crash of a partition.
-func CrashOfPartition(c *incident.Crash) string {
+func CrashOfPartition(c *model.Crash) string {
 	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Recorded: c.Recorded, NoticedLate: c.NoticedLate, MaybeRestored: c.MaybeRestored}
 	if e.MaybeRestored {
 		return CrashHappened(&e)
@@ -69,11 +69,11 @@ func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 }
 
 var settledBy = map[string]string{
-	incident.SettledByAcks:       "The acknowledgements show that this lost nothing, apart from any loss that is reported here",
-	incident.SettledByTruncation: "The server logs show what was truncated",
-	incident.SettledByCleanStart: "The server logs show that the shutdown was clean",
-	incident.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost there, but records sent with acks=1 may be",
-	incident.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
+	model.SettledByAcks:       "The acknowledgements show that this lost nothing, apart from any loss that is reported here",
+	model.SettledByTruncation: "The server logs show what was truncated",
+	model.SettledByCleanStart: "The server logs show that the shutdown was clean",
+	model.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost there, but records sent with acks=1 may be",
+	model.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
 }
 
 // CrashRemarks describes the crashes that need no further evidence: those of single replicas, and those that
@@ -117,15 +117,15 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 }
 
 func brokerIDs(ids []int32) string {
-	var refs []incident.BrokerRef
+	var refs []model.BrokerRef
 	for _, id := range ids {
-		refs = append(refs, incident.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)})
+		refs = append(refs, model.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)})
 	}
 	return Brokers(refs)
 }
 
 // MayLead says who can become leader after a pending crash.
-func MayLead(c *incident.Crash) string {
+func MayLead(c *model.Crash) string {
 	if len(c.MayLead) == 0 {
 		return "all in-sync replicas crashed, and Kafka will not elect a leader by itself"
 	}

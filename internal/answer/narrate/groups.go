@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/topics"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -14,10 +15,10 @@ import (
 
 // GroupResult is what was found out about consumer groups.
 type GroupResult struct {
-	Groups *incident.Groups
-	Views  incident.GroupViews
+	Groups *topics.Groups
+	Views  topics.GroupViews
 	// Gaps lists the partitions that may have lost offset commits of these groups.
-	Gaps   []incident.CommitGap
+	Gaps   []topics.CommitGap
 	AsOf   string // as typed; "" means the end of the logs
 	Unread bool   // some input could not be read
 	// Named is set if the groups were asked for by name. It is normal for the offsets of others to expire.
@@ -52,12 +53,12 @@ func (t *GroupResult) deleted() []GroupHeadline {
 
 // anyRead reports whether some partition of __consumer_offsets was read.
 func (t *GroupResult) anyRead() bool {
-	return slices.ContainsFunc(t.Groups.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil })
+	return slices.ContainsFunc(t.Groups.Partitions, func(p *topics.InternalPartition) bool { return p.From != nil })
 }
 
 // Where returns the groups that have a committed offset for which the function "is" returns true, and the number
 // of such offsets.
-func (t *GroupResult) Where(is func(*incident.Meeting) bool) (groups []string, positions int) {
+func (t *GroupResult) Where(is func(*topics.Meeting) bool) (groups []string, positions int) {
 	for _, v := range t.Views {
 		if n := v.Count(is); n > 0 {
 			groups, positions = append(groups, v.Group), positions+n
@@ -66,21 +67,21 @@ func (t *GroupResult) Where(is func(*incident.Meeting) bool) (groups []string, p
 	return groups, positions
 }
 
-func (t *GroupResult) finds(kind incident.MeetingKind) int {
-	return t.count(func(m *incident.Meeting) bool { return m.Kind == kind })
+func (t *GroupResult) finds(kind topics.MeetingKind) int {
+	return t.count(func(m *topics.Meeting) bool { return m.Kind == kind })
 }
 
 func (t *GroupResult) problems() (out []GroupHeadline) {
-	if groups, _ := t.Where((*incident.Meeting).Harmful); len(groups) > 0 {
+	if groups, _ := t.Where((*topics.Meeting).Harmful); len(groups) > 0 {
 		var parts []string
 		for _, x := range []struct {
-			kind      incident.MeetingKind
+			kind      topics.MeetingKind
 			one, many string
 		}{
-			{incident.BeyondEnd, "committed offset is beyond the log end", "committed offsets are beyond the log end"},
-			{incident.Replaced, "committed offset follows records that were replaced", "committed offsets follow records that were replaced"},
-			{incident.LostEpoch, "committed offset is in a leader epoch that the log no longer has", "committed offsets are in a leader epoch that the log no longer has"},
-			{incident.CommitLost, "committed offset was lost", "committed offsets were lost"},
+			{topics.BeyondEnd, "committed offset is beyond the log end", "committed offsets are beyond the log end"},
+			{topics.Replaced, "committed offset follows records that were replaced", "committed offsets follow records that were replaced"},
+			{topics.LostEpoch, "committed offset is in a leader epoch that the log no longer has", "committed offsets are in a leader epoch that the log no longer has"},
+			{topics.CommitLost, "committed offset was lost", "committed offsets were lost"},
 		} {
 			if n := t.finds(x.kind); n > 0 {
 				parts = append(parts, words.Count(n, x.one, x.many))
@@ -89,25 +90,25 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 		out = append(out, GroupHeadline{"STRANDED", fmt.Sprintf("%s of %s cannot resume where %s stopped: %s", words.Comma(len(groups)),
 			words.Count(len(t.Views), "group", "groups"), words.Plural(len(groups), "it", "they"), words.List(parts))})
 	}
-	add := func(word, what string, is func(*incident.Meeting) bool) {
+	add := func(word, what string, is func(*topics.Meeting) bool) {
 		if groups, n := t.Where(is); n > 0 {
 			out = append(out, GroupHeadline{word, fmt.Sprintf("%s %s in %s", words.Some(groups, 3), what, words.Partitions(n))})
 		}
 	}
-	skips := func(s incident.Skip) func(*incident.Meeting) bool {
-		return func(m *incident.Meeting) bool { return m.Skip == s }
+	skips := func(s topics.Skip) func(*topics.Meeting) bool {
+		return func(m *topics.Meeting) bool { return m.Skip == s }
 	}
-	add("SKIPS", "will skip records", skips(incident.WillSkip))
-	add("SKIPS", "fell behind retention, which removed unread records", func(m *incident.Meeting) bool { return m.Overtaken })
-	add("SKIPPED", "skipped records", skips(incident.HasSkipped))
-	add("BLOCKED", "cannot read to the end of the log", func(m *incident.Meeting) bool { return m.Stop.Cause != "" })
-	add("READ LOST", "read lost records", (*incident.Meeting).ReadLost)
-	add("SKIPPED?", "may have skipped records", skips(incident.MayHaveSkipped))
-	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
+	add("SKIPS", "will skip records", skips(topics.WillSkip))
+	add("SKIPS", "fell behind retention, which removed unread records", func(m *topics.Meeting) bool { return m.Overtaken })
+	add("SKIPPED", "skipped records", skips(topics.HasSkipped))
+	add("BLOCKED", "cannot read to the end of the log", func(m *topics.Meeting) bool { return m.Stop.Cause != "" })
+	add("READ LOST", "read lost records", (*topics.Meeting).ReadLost)
+	add("SKIPPED?", "may have skipped records", skips(topics.MayHaveSkipped))
+	if groups, n := t.Where(func(m *topics.Meeting) bool { return m.BeyondShortest }); n > 0 {
 		out = append(out, GroupHeadline{"AT RISK", fmt.Sprintf("%s may skip records in %s if the brokers start now, because Kafka may elect a shorter replica. Extend the replicas first",
 			words.Some(groups, 3), words.Partitions(n))})
 	}
-	add("REPEATS", "will read records twice", func(m *incident.Meeting) bool { return m.AgainTo > 0 })
+	add("REPEATS", "will read records twice", func(m *topics.Meeting) bool { return m.AgainTo > 0 })
 	return out
 }
 
@@ -120,7 +121,7 @@ func (t *GroupResult) expired() []GroupHeadline {
 	var groups, places []string
 	for _, v := range t.Views {
 		for p := range v.Positions() {
-			if !p.Deleted || (v.Live() > 0 && !closing.HasTopic([]*incident.Cluster{v.Cluster}, p.Topic)) {
+			if !p.Deleted || (v.Live() > 0 && !closing.HasTopic([]*model.Cluster{v.Cluster}, p.Topic)) {
 				continue
 			}
 			groups = lists.AppendNew(groups, v.Group)
@@ -139,7 +140,7 @@ func (t *GroupResult) expired() []GroupHeadline {
 }
 
 // lastOffset says what a deleted position was, if compaction has left that commit.
-func (t *GroupResult) lastOffset(p *incident.GroupPosition) string {
+func (t *GroupResult) lastOffset(p *topics.GroupPosition) string {
 	for _, c := range slices.Backward(t.Groups.Commits(p.Topic, p.Partition)) {
 		isEarlier := c.Cluster == p.Cluster && c.Group == p.Group && c.RecordOffset < p.RecordOffset
 		wasInForce := c.Rules && !c.Deleted && !c.Pending
@@ -154,16 +155,16 @@ func (t *GroupResult) lastOffset(p *incident.GroupPosition) string {
 // them.
 func (t *GroupResult) doubts() (out []GroupHeadline) {
 	if names := t.gapNames(true); names != "" {
-		repeats := t.count(func(m *incident.Meeting) bool { return m.AgainTo > 0 })
+		repeats := t.count(func(m *topics.Meeting) bool { return m.AgainTo > 0 })
 		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + ". Other replicas have them, and show that " +
 			words.If(repeats > 0, "the groups under REPEATS go back to older offsets", "no checked group reads a record twice because of that")})
 	}
 	if names := t.gapNames(false); names != "" {
-		hasCrashed := slices.ContainsFunc(t.Gaps, func(g incident.CommitGap) bool { return !g.Held && g.Cause == incident.GapCrash })
+		hasCrashed := slices.ContainsFunc(t.Gaps, func(g topics.CommitGap) bool { return !g.Held && g.Cause == topics.GapCrash })
 		out = append(out, GroupHeadline{"UNDETERMINED", "commits may be gone from " + names + ", so groups may read records twice, or start at auto.offset.reset if they lost all" +
 			words.When(hasCrashed, ". If the machines stayed up, and their disks did not fail, the crash lost none. Check with `uptime`")})
 	}
-	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.HistoryGone }); n > 0 {
+	if groups, n := t.Where(func(m *topics.Meeting) bool { return m.HistoryGone }); n > 0 {
 		out = append(out, GroupHeadline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s, but compaction has removed the commits that would show it",
 			words.Some(groups, 3), words.Partitions(n))})
 	}
@@ -174,12 +175,12 @@ func (t *GroupResult) doubts() (out []GroupHeadline) {
 func (t *GroupResult) gapNames(held bool) string {
 	var parts []string
 	for _, x := range []struct {
-		cause incident.GapCause
+		cause topics.GapCause
 		text  string
 	}{
-		{incident.GapElection, "after an unclean election"},
-		{incident.GapCrash, "after a crash of all in-sync replicas"},
-		{incident.GapLoss, "where records are missing"},
+		{topics.GapElection, "after an unclean election"},
+		{topics.GapCrash, "after a crash of all in-sync replicas"},
+		{topics.GapLoss, "where records are missing"},
 	} {
 		var names []string
 		for _, g := range t.Gaps {
@@ -200,25 +201,25 @@ func (t *GroupResult) subject() string {
 }
 
 func (t *GroupResult) positions() int {
-	return t.count(func(*incident.Meeting) bool { return true })
+	return t.count(func(*topics.Meeting) bool { return true })
 }
 
 func (t *GroupResult) waiting() int {
-	return t.count(func(m *incident.Meeting) bool { return m.AtOpenTransaction })
+	return t.count(func(m *topics.Meeting) bool { return m.AtOpenTransaction })
 }
 
 // remarks counts the positions that are unusual without being an error.
 func (t *GroupResult) remarks() (s string) {
-	if n := t.finds(incident.MeetingUnknown); n > 0 {
+	if n := t.finds(topics.MeetingUnknown); n > 0 {
 		s += "; " + words.Comma(n) + " could not be checked"
 	}
 	if n := t.waiting(); n > 0 {
 		s += "; " + words.Count(n, "is", "are") + " at an open transaction, where a read_committed consumer waits"
 	}
-	if n := t.finds(incident.BelowStart); n > 0 {
+	if n := t.finds(topics.BelowStart); n > 0 {
 		s += "; " + words.Count(n, "is", "are") + " below the log start"
 	}
-	if n := t.finds(incident.OtherTopic); n > 0 {
+	if n := t.finds(topics.OtherTopic); n > 0 {
 		s += "; " + words.Count(n, "belongs", "belong") + " to a deleted topic of the same name"
 	}
 	return s + t.wentBack()
@@ -228,8 +229,8 @@ func (t *GroupResult) remarks() (s string) {
 // nothing could be checked.
 func (t *GroupResult) allClear() GroupHeadline {
 	const fits = ": every group can resume where it stopped"
-	what, all, unknown := t.subject(), t.positions(), t.finds(incident.MeetingUnknown)
-	ahead := t.count(func(m *incident.Meeting) bool { return m.Kind == incident.InLog && m.Lag < 0 })
+	what, all, unknown := t.subject(), t.positions(), t.finds(topics.MeetingUnknown)
+	ahead := t.count(func(m *topics.Meeting) bool { return m.Kind == topics.InLog && m.Lag < 0 })
 	switch {
 	case len(t.Groups.Partitions) == 0:
 		return GroupHeadline{"NOTHING", "no partition of __consumer_offsets is among these inputs, so nothing is known of any group: " +
@@ -258,11 +259,11 @@ func (t *GroupResult) allClear() GroupHeadline {
 // AllAbsent reports whether the inputs lack the logs of all partitions in which the groups have
 // committed offsets.
 func (t *GroupResult) AllAbsent() bool {
-	absent := t.count(func(m *incident.Meeting) bool { return m.Absent })
+	absent := t.count(func(m *topics.Meeting) bool { return m.Absent })
 	return absent > 0 && absent == t.positions()
 }
 
-func (t *GroupResult) count(is func(*incident.Meeting) bool) int {
+func (t *GroupResult) count(is func(*topics.Meeting) bool) int {
 	_, positions := t.Where(is)
 	return positions
 }

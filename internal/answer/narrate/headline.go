@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
 // PartitionHeadline says whether a partition has lost records, and who leads it and why. The text is not escaped.
-func PartitionHeadline(p *incident.Partition) (Level, string) {
+func PartitionHeadline(p *model.Partition) (Level, string) {
 	l, text := classHeadline(p)
 	switch crash := p.PendingCrash(); {
 	case crash != nil && !crash.Single:
@@ -30,7 +30,7 @@ func PartitionHeadline(p *incident.Partition) (Level, string) {
 	return l, text + words.When(p.Assumed, " The logs are assumed to be copies of one partition.")
 }
 
-func classHeadline(p *incident.Partition) (Level, string) {
+func classHeadline(p *model.Partition) (Level, string) {
 	var v verdict.Case
 	class := v.Add(p).Class
 	text := class.Word() + ": "
@@ -71,7 +71,7 @@ func classHeadline(p *incident.Partition) (Level, string) {
 }
 
 // CandidateLoses counts what electing a replica loses: "100 committed records lost".
-func CandidateLoses(topic string, list []incident.Loss) string {
+func CandidateLoses(topic string, list []model.Loss) string {
 	t := verdict.Total(topic, list)
 	switch {
 	case t.Partitions == 0:
@@ -151,7 +151,7 @@ func withLossBeforeRepair(v *verdict.Case, list []Headline) []Headline {
 const blockedWord = "BLOCKED"
 
 // stallSentence says which consumers wait, and for which brokers.
-func stallSentence(stalls []*incident.Stall) string {
+func stallSentence(stalls []*model.Stall) string {
 	var places []string
 	var lagging []int32
 	for _, s := range stalls {

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -12,7 +13,7 @@ import (
 )
 
 // UncleanElection states an unclean election with its proof, then why it happened and what it lost.
-func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) (out Lines) {
+func UncleanElection(p *history.PartitionHistory, u *history.UncleanElection) (out Lines) {
 	c := &p.Changes[u.Index]
 	proof := fmt.Sprintf("broker %d was elected for epoch %d at %s", c.Leader, c.LeaderEpoch, p.Numbering.Position(c.Offset))
 	proof += words.Prefixed(", ", words.TimeOr(c.TimeMs, ""))
@@ -45,21 +46,21 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 	default:
 		out.Add("why", "the metadata does not enable unclean.leader.election.enable. Either somebody ran kafka-leader-election.sh, a properties file enables it, or the controller elected the last known leader (KIP-966)")
 	}
-	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostKnown: "known", incident.LostUnknown: "not known"}[u.Lost]
+	word := map[history.Lost]string{history.LostYes: "yes", history.LostMaybe: "maybe", history.LostNothing: "nothing", history.LostKnown: "known", history.LostUnknown: "not known"}[u.Lost]
 	prose := word + ": " + u.Why
 	if len(u.Losses) > 0 {
 		var parts []string
-		state := func(l *incident.Loss) string {
-			return "committed: " + string(l.Committed) + ", " + HeldBy([]incident.Loss{*l})
+		state := func(l *model.Loss) string {
+			return "committed: " + string(l.Committed) + ", " + HeldBy([]model.Loss{*l})
 		}
 		for text, some := range groupBy(u.Losses, state).All {
 			parts = append(parts, extentOf(p.Topic.Name, some)+", "+text)
 		}
 		prose = word + ": " + strings.Join(FewRanges(parts), "; ")
-		if u.Lost == incident.LostUnknown {
+		if u.Lost == history.LostUnknown {
 			prose += "; " + u.Why
 		}
-		if u.Lost == incident.LostNothing {
+		if u.Lost == history.LostNothing {
 			prose += " (" + NeverCommitted + ")"
 		}
 	}
@@ -69,7 +70,7 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 // UncleanBefore reports whether an unclean election happened before the oldest available metadata. The
 // partition's oldest known state is then RECOVERING. A partition with a single replica does not count, because
 // Kafka also marks it RECOVERING when it re-elects that replica.
-func UncleanBefore(p *incident.PartitionHistory) bool {
+func UncleanBefore(p *history.PartitionHistory) bool {
 	return p.RecoveringBefore && len(p.Changes[0].Replicas) > 1
 }
 
@@ -83,14 +84,14 @@ type Elections struct {
 	records, unproven          verdict.Totals // what the elections in Yes and in Maybe lost
 	onNewDisks                 int            // the elections before which every replica had lost its disk
 	RecoveringAlone            int            // partitions that are RECOVERING but have only one replica
-	Single                     *incident.PartitionHistory
+	Single                     *history.PartitionHistory
 	Selected, RecoveringBefore int
-	Ahead                      []*incident.PartitionHistory
+	Ahead                      []*history.PartitionHistory
 	Leaderless                 int // partitions without a leader at the end of the metadata
 }
 
 // CountElections counts the unclean elections in all partitions of the given histories.
-func CountElections(histories []*incident.History) (n Elections) {
+func CountElections(histories []*history.History) (n Elections) {
 	for _, h := range histories {
 		n.Selected += len(h.Partitions)
 		for _, p := range h.Partitions {
@@ -112,19 +113,19 @@ func CountElections(histories []*incident.History) (n Elections) {
 			n.Single = p
 			for _, u := range p.Unclean {
 				n.Elections++
-				if len(u.Losses) > 0 && u.Losses[0].Cause == incident.CauseLostDisks {
+				if len(u.Losses) > 0 && u.Losses[0].Cause == model.CauseLostDisks {
 					n.onNewDisks++
 				}
 				switch u.Lost {
-				case incident.LostYes:
+				case history.LostYes:
 					n.Yes++
 					n.records.Add(verdict.Total(p.Topic.Name, u.Losses))
-				case incident.LostMaybe:
+				case history.LostMaybe:
 					n.Maybe++
 					n.unproven.Add(verdict.Total(p.Topic.Name, u.Losses))
-				case incident.LostKnown:
+				case history.LostKnown:
 					n.Known++
-				case incident.LostNothing:
+				case history.LostNothing:
 					n.None++
 					if u.SameLeader {
 						n.Same++
@@ -203,7 +204,7 @@ func (n *Elections) newDisks() string {
 }
 
 // Reach says which period the metadata of the histories covers.
-func Reach(histories []*incident.History) string {
+func Reach(histories []*history.History) string {
 	var parts []string
 	for _, h := range histories {
 		if h.State == nil {
@@ -229,12 +230,12 @@ func Reach(histories []*incident.History) string {
 }
 
 // ElectionLevel grades an unclean election by what it lost.
-func ElectionLevel(u *incident.UncleanElection) Level {
-	return max(LevelNote, LevelWarning.When(u.Lost == incident.LostUnknown), LevelLoss.When(u.Lost == incident.LostYes || u.Lost == incident.LostMaybe))
+func ElectionLevel(u *history.UncleanElection) Level {
+	return max(LevelNote, LevelWarning.When(u.Lost == history.LostUnknown), LevelLoss.When(u.Lost == history.LostYes || u.Lost == history.LostMaybe))
 }
 
 // HistoryHeadline sums up the unclean elections in the histories, and says which period they cover.
-func HistoryHeadline(histories ...*incident.History) (Level, string) {
+func HistoryHeadline(histories ...*history.History) (Level, string) {
 	n, text := CountElections(histories), "No unclean election."
 	if n.Elections > 0 {
 		text = n.Extent() + "; " + n.Outcome() + "."

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
@@ -19,7 +19,7 @@ func KeysOf(f *finding.Finding) string {
 }
 
 // DropKeys removes all keys of records from a judged partition, for an output that promises none.
-func DropKeys(p *incident.Partition) {
+func DropKeys(p *model.Partition) {
 	for d := range lists.Pointers(p.Divergences) {
 		d.Key = ""
 		if d.Missed != nil {

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -38,7 +38,7 @@ func LeaderOutcome(class verdict.LeaderClass, lost verdict.Totals) string {
 }
 
 // LeaderHeadline sums up the choice of leader for one partition.
-func LeaderHeadline(x *incident.Partition) (Level, string) {
+func LeaderHeadline(x *model.Partition) (Level, string) {
 	switch {
 	case x.Leadership == nil && x.Ruling.Removed:
 		return LevelNote, words.Capital(TopicDeleted) + "."
@@ -81,7 +81,7 @@ func LeaderHeadline(x *incident.Partition) (Level, string) {
 }
 
 // Leadership recommends a leader, then states what applies to all candidates.
-func Leadership(x *incident.Partition) (out Lines) {
+func Leadership(x *model.Partition) (out Lines) {
 	l := x.Leadership
 	best := l.Recommended()
 	if best != nil {
@@ -131,15 +131,15 @@ func Leadership(x *incident.Partition) (out Lines) {
 }
 
 // Holes says what a failover to an in-sync follower would lose, or returns "".
-func Holes(x *incident.Partition) string {
-	var brokers []incident.BrokerRef
-	var worst *incident.Candidacy
+func Holes(x *model.Partition) string {
+	var brokers []model.BrokerRef
+	var worst *model.Candidacy
 	for i := range x.Leadership.Candidates {
 		c := &x.Leadership.Candidates[i]
 		switch {
 		case c.Holes == 0:
 		case worst == nil || c.Holes > worst.Holes:
-			worst, brokers = c, []incident.BrokerRef{c.Copy.Broker}
+			worst, brokers = c, []model.BrokerRef{c.Copy.Broker}
 		case c.Holes == worst.Holes && slices.Equal(c.HoleKeys, worst.HoleKeys):
 			brokers = verdict.Union(brokers, c.Copy.Broker)
 		}
@@ -165,7 +165,7 @@ func Holes(x *incident.Partition) string {
 
 // forkProse says what to do about a follower that would still diverge from its leader after it has
 // started.
-func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
+func forkProse(x *model.Partition, best *model.Candidacy, f *model.FollowerFate) string {
 	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
 	s := fmt.Sprintf("broker %s stays different from broker %[3]s (%[2]s), and Kafka %[4]s never corrects that. ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
 	if keptRepairable(f.Kept) && !f.Stuck {
@@ -179,12 +179,12 @@ func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.Foll
 }
 
 // keptRepairable reports whether a repair can restore every range in which a follower differs.
-func keptRepairable(kept []incident.KeptRange) bool {
-	return len(kept) > 0 && !slices.ContainsFunc(kept, func(k incident.KeptRange) bool { return len(k.MendedBy) == 0 })
+func keptRepairable(kept []model.KeptRange) bool {
+	return len(kept) > 0 && !slices.ContainsFunc(kept, func(k model.KeptRange) bool { return len(k.MendedBy) == 0 })
 }
 
 // RecommendationReason says why the first candidate is the best one, or why there is none.
-func RecommendationReason(l *incident.Leadership) string {
+func RecommendationReason(l *model.Leadership) string {
 	best := l.Recommended()
 	if best == nil {
 		if len(l.Candidates) == 0 {
@@ -237,7 +237,7 @@ func RecommendationReason(l *incident.Leadership) string {
 	return why
 }
 
-func absentProse(a *incident.AbsentReplica) string {
+func absentProse(a *model.AbsentReplica) string {
 	s := fmt.Sprintf("broker %d has a replica according to the metadata, but ", a.Broker)
 	switch {
 	case a.Unread:
@@ -264,7 +264,7 @@ func absentProse(a *incident.AbsentReplica) string {
 }
 
 // epochEffects lists the followers that would truncate differently with regenerated epoch files.
-func epochEffects(l *incident.Leadership) (out Lines) {
+func epochEffects(l *model.Leadership) (out Lines) {
 	shown, more := 0, 0
 	for i := range l.Candidates {
 		c := &l.Candidates[i]
@@ -288,7 +288,7 @@ func epochEffects(l *incident.Leadership) (out Lines) {
 }
 
 // epochsProse compares what a follower does with the current and with regenerated epoch files.
-func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.FollowerFate) string {
+func epochsProse(l *model.Leadership, c *model.Candidacy, f *model.FollowerFate) string {
 	asIs, repaired := followerOutcome{f.Truncation, f.Kept, f.Offline}, followerOutcome{f.Otherwise.Truncation, f.Otherwise.Kept, f.Otherwise.Offline}
 	if l.Repaired {
 		asIs, repaired = repaired, asIs
@@ -303,7 +303,7 @@ func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.Foll
 // followerOutcome is one of the two outcomes that epochsProse compares.
 type followerOutcome struct {
 	broker.Truncation
-	kept    []incident.KeptRange
+	kept    []model.KeptRange
 	offline string
 }
 
@@ -326,8 +326,8 @@ func (s *followerOutcome) prose(end int64) string {
 	return out
 }
 
-func bestOf(l *incident.Leadership) []incident.BrokerRef {
-	var out []incident.BrokerRef
+func bestOf(l *model.Leadership) []model.BrokerRef {
+	var out []model.BrokerRef
 	for i := range l.Candidates[:l.Best] {
 		out = append(out, l.Candidates[i].Copy.Broker)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -14,16 +14,16 @@ import (
 )
 
 // LossHeadline returns the headline for one part of a partition's losses, without the status word.
-func LossHeadline(name string, x *incident.Partition, part verdict.Part) string {
+func LossHeadline(name string, x *model.Partition, part verdict.Part) string {
 	all := LostRanges(part.Losses)
 	records := part.Totals.Phrase() + " of " + name
 	if !part.Totals.HasProvedLoss() {
 		records = part.Totals.Unproven.Phrase("") + " of " + name + " that may have been committed"
 	}
 	switch {
-	case !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseLostDisks }):
+	case !slices.ContainsFunc(part.Losses, func(l model.Loss) bool { return l.To != nil || l.Cause != model.CauseLostDisks }):
 		return "the records of " + name + ": every replica lost its disk or its directory, and no input shows how many there were"
-	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseUnclean }):
+	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l model.Loss) bool { return l.To != nil || l.Cause != model.CauseUnclean }):
 		return "records of " + name + " may have been lost in an unclean election. Their number is unknown: " + all.Where()
 	case part.Class == verdict.AtRisk && x.NeedsExtension():
 		return records + ": nothing is gone yet, but " + all.Where() + words.If(all.single(), " is", " are") + " truncated if Kafka elects " + x.LossBaseline().Broker.Label()
@@ -34,16 +34,16 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 }
 
 // LossSize formats the number of records in one loss.
-func LossSize(topic string, l *incident.Loss) string {
+func LossSize(topic string, l *model.Loss) string {
 	c := verdict.CountOf(topic, l)
 	return c.Phrase("") + words.Prefixed(" plus ", c.Apart())
 }
 
 // whereMissing says whether the lost records are damaged or absent, and in which log.
-func whereMissing(x *incident.Partition, losses []incident.Loss) string {
+func whereMissing(x *model.Partition, losses []model.Loss) string {
 	var damaged, damagedEverywhere, traces int
 	for _, l := range losses {
-		if l.Cause == incident.CauseDamage {
+		if l.Cause == model.CauseDamage {
 			damaged++
 			if l.Basis == "trace" {
 				damagedEverywhere++
@@ -65,8 +65,8 @@ func whereMissing(x *incident.Partition, losses []incident.Loss) string {
 
 // holdersProse names the brokers that have the records of several lost ranges. It returns "" if no copy has any,
 // or if a repair restores them, which repairableProse reports.
-func holdersProse(losses []incident.Loss) string {
-	var refs []incident.BrokerRef
+func holdersProse(losses []model.Loss) string {
+	var refs []model.BrokerRef
 	n, held, all := 0, 0, true
 	lacksFirst := false
 	for _, l := range losses {
@@ -84,7 +84,7 @@ func holdersProse(losses []incident.Loss) string {
 	}
 	who, have := ". "+words.Capital(Brokers(refs)), words.Plural(len(refs), " has", " have")
 	switch {
-	case n < 2 || held == 0 || incident.Mended(losses):
+	case n < 2 || held == 0 || model.Mended(losses):
 		return ""
 	case held < n || lacksFirst:
 		return who + have + " some of them intact"
@@ -99,11 +99,11 @@ func holdersProse(losses []incident.Loss) string {
 
 // repairableProse names the replicas from which a repair restores all the losses. It returns "" if a repair cannot
 // restore them all.
-func repairableProse(losses []incident.Loss) string {
-	if !incident.Mended(losses) {
+func repairableProse(losses []model.Loss) string {
+	if !model.Mended(losses) {
 		return ""
 	}
-	var refs []incident.BrokerRef
+	var refs []model.BrokerRef
 	for i := range losses {
 		for _, b := range losses[i].MendedBy {
 			if losses[i].Counts() {
@@ -115,14 +115,14 @@ func repairableProse(losses []incident.Loss) string {
 }
 
 // LossCells returns one loss as the cells of a table row.
-func LossCells(topic string, l *incident.Loss) []string {
-	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), WrittenIn(*l), "committed: " + string(l.Committed), HeldBy([]incident.Loss{*l})}
+func LossCells(topic string, l *model.Loss) []string {
+	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), WrittenIn(*l), "committed: " + string(l.Committed), HeldBy([]model.Loss{*l})}
 }
 
 // HeldBy names the brokers that still have the lost records. If there are several losses, it ignores those that were
 // never committed.
-func HeldBy(losses []incident.Loss) string {
-	var refs []incident.BrokerRef
+func HeldBy(losses []model.Loss) string {
+	var refs []model.BrokerRef
 	var states []string
 	for _, l := range losses {
 		if !l.Counts() && len(losses) > 1 {
@@ -130,7 +130,7 @@ func HeldBy(losses []incident.Loss) string {
 		}
 		refs = verdict.Union(refs, l.HeldBy...)
 		for _, c := range l.Copies {
-			if c.State != replica.Live && c.State != incident.RemoteState {
+			if c.State != replica.Live && c.State != model.RemoteState {
 				states = lists.AppendNew(states, StateFiles(c.State))
 			}
 		}
@@ -148,7 +148,7 @@ func HeldBy(losses []incident.Loss) string {
 const NeverCommitted = "acks=all producers lost nothing, but acks=1 producers may have had an acknowledgement"
 
 // UncommittedProse describes missing records that were provably never committed.
-func UncommittedProse(name string, x *incident.Partition) string {
+func UncommittedProse(name string, x *model.Partition) string {
 	s := RangesOf(x.Losses, commitment.No)
 	if s.Losses == 0 {
 		return ""
@@ -163,7 +163,7 @@ func UncommittedProse(name string, x *incident.Partition) string {
 }
 
 // UndeterminedProse describes a range of offsets that a hot copy lacks.
-func UndeterminedProse(u incident.Undetermined) string {
+func UndeterminedProse(u model.Undetermined) string {
 	if u.Collect != "" {
 		return u.Why
 	}
@@ -174,7 +174,7 @@ func UndeterminedProse(u incident.Undetermined) string {
 }
 
 // LossLine describes a loss in one line.
-func LossLine(topic string, l *incident.Loss) string {
-	s := RangesOf([]incident.Loss{*l}, l.Committed)
+func LossLine(topic string, l *model.Loss) string {
+	s := RangesOf([]model.Loss{*l}, l.Committed)
 	return s.Where() + ", " + LossSize(topic, l)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -18,7 +18,7 @@ type LossRow struct {
 	// FirstMs and LastMs span the timestamps of the batches. Both are -1 unless all counted ranges have them.
 	FirstMs, LastMs int64
 	// WithAll are the brokers that have every range, and WithSome the other holders.
-	WithAll, WithSome []incident.BrokerRef
+	WithAll, WithSome []model.BrokerRef
 
 	ranges []lostRange
 }
@@ -31,7 +31,7 @@ func LossRowOf(part verdict.Part) LossRow {
 	return r
 }
 
-func timeSpan(losses []incident.Loss) (firstMs, lastMs int64) {
+func timeSpan(losses []model.Loss) (firstMs, lastMs int64) {
 	var times []int64
 	for _, l := range losses {
 		if min(l.FirstMs, l.LastMs) >= 0 {
@@ -46,18 +46,18 @@ func timeSpan(losses []incident.Loss) (firstMs, lastMs int64) {
 	return slices.Min(times), slices.Max(times)
 }
 
-func splitHolders(losses []incident.Loss) (withAll, withSome []incident.BrokerRef) {
-	var holders []incident.BrokerRef
-	held := map[incident.BrokerRef]int{}
+func splitHolders(losses []model.Loss) (withAll, withSome []model.BrokerRef) {
+	var holders []model.BrokerRef
+	held := map[model.BrokerRef]int{}
 	pieces := 0
-	for l := range incident.Pieces(losses) {
+	for l := range model.Pieces(losses) {
 		pieces++
 		holders = verdict.Union(holders, l.HeldBy...)
 		for _, b := range verdict.Union(nil, l.HeldBy...) {
 			held[b]++
 		}
 	}
-	hasAll := func(b incident.BrokerRef) bool { return held[b] == pieces }
+	hasAll := func(b model.BrokerRef) bool { return held[b] == pieces }
 	return lists.Filter(holders, hasAll), lists.Without(holders, hasAll)
 }
 

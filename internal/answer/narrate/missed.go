@@ -3,7 +3,7 @@ package narrate
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -20,9 +20,9 @@ func MissedCause(list []verdict.Refetch) string {
 const MissedReplica = "a replica may have missed a tombstone or a transaction marker. The verdict says whether it has to fetch the partition again before it leads"
 
 // MissedRows returns the evidence that a replica has missed something, and the remedy.
-func MissedRows(m *incident.Missed) (rows Lines) {
+func MissedRows(m *model.Missed) (rows Lines) {
 	rows.Add("why", m.Evidence())
-	if incident.IsDisputed(m) {
+	if model.IsDisputed(m) {
 		rows.Add("remedy", undecided)
 	} else if m.IsReplica() {
 		rows.Add("remedy", missedRemedy(m)+words.When(m.RefusesAcks, acksRefused))
@@ -36,7 +36,7 @@ const acksRefused = ". Meanwhile acks=all is refused, because of min.insync.repl
 
 // RefetchSummary is the remedy for all replicas that have missed something.
 func RefetchSummary(list []verdict.Refetch) string {
-	var holders, toElect []incident.BrokerRef
+	var holders, toElect []model.BrokerRef
 	decided := lists.Without(list, func(x verdict.Refetch) bool { return x.IsDisputed })
 	if len(decided) == 0 {
 		return undecided
@@ -55,14 +55,14 @@ func RefetchSummary(list []verdict.Refetch) string {
 	return text + words.When(slices.ContainsFunc(list, func(x verdict.Refetch) bool { return x.RefusesAcks }), acksRefused)
 }
 
-func missedRemedy(m *incident.Missed) string {
+func missedRemedy(m *model.Missed) string {
 	refetch := m.Holder.Broker.Label() + " has to fetch the partition again"
 	switch {
 	case m.Source == nil:
 		return refetch + ", once an intact in-sync replica leads that has missed nothing. Never elect one uncleanly for this"
 	case m.SourceLeads:
 		return refetch + ", while " + m.Source.Label() + " leads"
-	case m.Effect == incident.ConsumersStop && m.Leads:
+	case m.Effect == model.ConsumersStop && m.Leads:
 		return "elect " + m.Source.Label() + ", which unblocks the consumers, and do not abort the transaction. Then " + refetch
 	}
 	return "elect " + m.Source.Label() + ". Then " + refetch

@@ -3,12 +3,12 @@ package narrate
 import (
 	"fmt"
 
-	"kafsck/incident"
+	"kafsck/incident/topics"
 	"kafsck/internal/base/words"
 )
 
 // moved returns the groups with a movement of a kind, and the number of such positions.
-func (t *GroupResult) moved(kind incident.MovementKind) (groups []string, positions int) {
+func (t *GroupResult) moved(kind topics.MovementKind) (groups []string, positions int) {
 	for _, v := range t.Views {
 		if n := v.Moved(kind); n > 0 {
 			groups = append(groups, v.Group)
@@ -20,30 +20,30 @@ func (t *GroupResult) moved(kind incident.MovementKind) (groups []string, positi
 
 // jumps returns the headlines about groups that have passed deleted offsets.
 func (t *GroupResult) jumps() (out []GroupHeadline) {
-	add := func(kind incident.MovementKind, word, verb string) {
+	add := func(kind topics.MovementKind, word, verb string) {
 		if groups, n := t.moved(kind); n > 0 {
 			out = append(out, GroupHeadline{word, fmt.Sprintf("%s %s deleted records in %s", words.Some(groups, 3), verb, words.Partitions(n))})
 		}
 	}
-	add(incident.Jumped, "SKIPPED", "skipped")
-	add(incident.MayHaveJumped, "SKIPPED?", "may have skipped")
+	add(topics.Jumped, "SKIPPED", "skipped")
+	add(topics.MayHaveJumped, "SKIPPED?", "may have skipped")
 	return out
 }
 
 // wentBack is the remark on groups that have gone back, which is usually intended.
 func (t *GroupResult) wentBack() string {
-	groups, n := t.moved(incident.WentBack)
+	groups, n := t.moved(topics.WentBack)
 	return words.When(n > 0, "; "+words.Some(groups, 3)+" went back earlier in "+words.Partitions(n))
 }
 
 // explainMovements returns a sentence or two for each movement.
-func explainMovements(moved incident.Movements) (out []string) {
+func explainMovements(moved topics.Movements) (out []string) {
 	if moved.Earlier > 0 {
 		out = append(out, words.Count(moved.Earlier, "earlier move is", "earlier moves are")+" not shown.")
 	}
 	for _, m := range moved.List {
 		when := words.Prefixed(" at ", words.TimeOr(m.ToMs, ""))
-		if m.Kind == incident.WentBack {
+		if m.Kind == topics.WentBack {
 			out = append(out, fmt.Sprintf("The group went back from offset %d to %d%s", m.From, m.To, when)+repeated(m))
 			continue
 		}
@@ -56,7 +56,7 @@ func explainMovements(moved incident.Movements) (out []string) {
 		switch {
 		case m.MayBeMarkers:
 			text += "Kafka has deleted " + passed + how + ", which may have held only transaction markers."
-		case m.Kind == incident.Jumped:
+		case m.Kind == topics.Jumped:
 			text += "It never committed " + passed + ", which Kafka deleted" + how + " before the group came back."
 		default:
 			text += "That is an unusually large step, and Kafka has deleted " + passed + how + ". The group skipped them unless it had fetched them before."
@@ -71,7 +71,7 @@ func explainMovements(moved incident.Movements) (out []string) {
 
 // repeated ends the sentence on a move back. A commit comes only after some reading, so it does not show where the
 // consumer began.
-func repeated(m incident.Movement) string {
+func repeated(m topics.Movement) string {
 	shared := m.From - m.Lost
 	text := words.When(m.To < shared, ", and gets "+words.Offsets(m.To, shared)+" again") + "."
 	if m.Lost > 0 {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -15,7 +15,7 @@ import (
 )
 
 // Brokers names brokers with their noun: "brokers 1 and 3". Those without an id follow under their own names.
-func Brokers(refs []incident.BrokerRef) string {
+func Brokers(refs []model.BrokerRef) string {
 	var ids, others []string
 	for _, b := range refs {
 		if b.Known {
@@ -53,7 +53,7 @@ func BrokerIDs(ids []int32) string {
 }
 
 // LeaderOf names the leader and says when it is a guess.
-func LeaderOf(x *incident.Partition) string {
+func LeaderOf(x *model.Partition) string {
 	r := &x.Ruling
 	switch kept, crash := duplicateLeaderCopy(x), x.PendingCrash(); {
 	case r.Leader == nil, crash != nil && crash.Shortest != nil:
@@ -68,9 +68,9 @@ func LeaderOf(x *incident.Partition) string {
 
 // duplicateLeaderCopy returns the leader's replica if the leader has two directories for the partition, and
 // otherwise nil.
-func duplicateLeaderCopy(x *incident.Partition) *incident.Copy {
+func duplicateLeaderCopy(x *model.Partition) *model.Copy {
 	l := x.Ruling.Leader
-	if l == nil || !slices.ContainsFunc(x.Copies, func(c *incident.Copy) bool { return c.Extra && c.Broker == *l }) {
+	if l == nil || !slices.ContainsFunc(x.Copies, func(c *model.Copy) bool { return c.Extra && c.Broker == *l }) {
 		return nil
 	}
 	for _, c := range x.Live() {
@@ -82,8 +82,8 @@ func duplicateLeaderCopy(x *incident.Partition) *incident.Copy {
 }
 
 // RulingProse says who leads and how that is known.
-func RulingProse(x *incident.Partition) string {
-	if crash := x.PendingCrash(); crash != nil && !crash.Single && x.Ruling.Basis != incident.LeaderByCluster {
+func RulingProse(x *model.Partition) string {
+	if crash := x.PendingCrash(); crash != nil && !crash.Single && x.Ruling.Basis != model.LeaderByCluster {
 		return "nobody: " + MayLead(crash)
 	}
 	if x.Ruling.Leader == nil {

@@ -3,13 +3,13 @@ package narrate
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 )
 
 // Nodes is like Brokers, but names those of the nodes that are dedicated controllers as such.
-func Nodes(nodes, controllers []incident.BrokerRef) string {
-	var brokers []incident.BrokerRef
+func Nodes(nodes, controllers []model.BrokerRef) string {
+	var brokers []model.BrokerRef
 	var names []string
 	for _, n := range nodes {
 		if slices.Contains(controllers, n) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -12,13 +12,13 @@ import (
 
 // LostEnds is the headline for the logs of one broker that end too early.
 func LostEnds(v *verdict.Case) string {
-	short := lists.Filter(v.Restart.OwnLogs, func(l verdict.OwnLog) bool { return l.AtStart == incident.FindsShort })
+	short := lists.Filter(v.Restart.OwnLogs, func(l verdict.OwnLog) bool { return l.AtStart == model.FindsShort })
 	return fmt.Sprintf("%s has lost the %s, as in a power cut", short[0].Broker.Label(), words.Plural(len(short), "end of ", "ends of ")+words.Quantity(len(short), "log"))
 }
 
 // UnreadPeers names the replicas that should have what the damaged logs lack, or returns "".
 func UnreadPeers(v *verdict.Case) string {
-	var peers []incident.BrokerRef
+	var peers []model.BrokerRef
 	for _, l := range v.Restart.OwnLogs {
 		peers = verdict.Union(peers, verdict.BrokerRefs(l.UnreadISR...)...)
 	}
@@ -29,7 +29,7 @@ func UnreadPeers(v *verdict.Case) string {
 }
 
 // electedUncleanly returns the brokers that unclean elections have chosen.
-func electedUncleanly(v *verdict.Case) (brokers []incident.BrokerRef) {
+func electedUncleanly(v *verdict.Case) (brokers []model.BrokerRef) {
 	for _, e := range verdict.UncleanElections(v) {
 		brokers = verdict.Union(brokers, verdict.BrokerRefs(e.Leader)...)
 	}
@@ -59,7 +59,7 @@ func HarmlessElections(v *verdict.Case) string {
 }
 
 // LastStart says what a start has done to the ends that kafsck prestart kept. It returns "" before that start.
-func LastStart(x incident.KeptEnds) string {
+func LastStart(x model.KeptEnds) string {
 	if x.Intact+x.Truncated == 0 {
 		return ""
 	}

@@ -3,14 +3,15 @@ package narrate
 import (
 	"fmt"
 
-	"kafsck/incident"
+	"kafsck/incident/topics"
+	"kafsck/incident/txns"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
 )
 
 // PipelineSentence names the topics of a group that commits inside transactions. It is "" for other groups, and not escaped.
-func PipelineSentence(v *incident.GroupView) string {
+func PipelineSentence(v *topics.GroupView) string {
 	if p := v.Pipeline; p != nil {
 		return "It commits inside transactions: it reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "."
 	}
@@ -55,7 +56,7 @@ func Doubt(d receipt.Doubt) string {
 }
 
 // PartialHeadline counts the committed transactions that are visible only in part, and those that may be.
-func PartialHeadline(list []incident.PartialTransaction) string {
+func PartialHeadline(list []txns.PartialTransaction) string {
 	proven := 0
 	for _, t := range list {
 		if t.Proven {
@@ -72,7 +73,7 @@ func PartialHeadline(list []incident.PartialTransaction) string {
 }
 
 // PartialTransaction says which records of a transaction consumers get, and which they do not. It is not escaped.
-func PartialTransaction(t *incident.PartialTransaction) string {
+func PartialTransaction(t *txns.PartialTransaction) string {
 	var there, gone, perhaps []string
 	for _, p := range t.Parts {
 		add := func(list *[]string, n int64, state string) {

@@ -1,14 +1,14 @@
 package narrate
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
 // PartlyVisible says in one line how many committed transactions are visible only in part, or returns "".
-func PartlyVisible(c incident.PartialCount) string {
+func PartlyVisible(c model.PartialCount) string {
 	switch {
 	case c.Proven > 0:
 		return "at least " + words.Count(c.Proven, "committed transaction is", "committed transactions are") + " visible only in part; see kafsck txns"

@@ -6,28 +6,28 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
 // Causes explains each cause of a loss.
 var Causes = map[string]string{
-	incident.CauseUnclean:       "a broker that lacked these records was elected uncleanly",
-	incident.CauseNotReplicated: "the next leader was elected before it had fetched these records",
-	incident.CauseLeaderBehind:  "the leader's log is shorter than a follower's, and no election is known in between",
-	incident.CauseMissingRange:  "these offsets are missing from the leader's log",
-	incident.CauseRecordLoss:    "the latest value of a key is missing from a compacted topic",
-	incident.CauseDamage:        "the leader's log is damaged at these offsets",
-	incident.CauseCrash:         "all in-sync replicas crashed before these records were flushed everywhere",
-	incident.CauseLostDisks:     "every replica lost its disk or its directory, and a new directory begins empty",
-	incident.CauseUnknown:       "not known",
+	model.CauseUnclean:       "a broker that lacked these records was elected uncleanly",
+	model.CauseNotReplicated: "the next leader was elected before it had fetched these records",
+	model.CauseLeaderBehind:  "the leader's log is shorter than a follower's, and no election is known in between",
+	model.CauseMissingRange:  "these offsets are missing from the leader's log",
+	model.CauseRecordLoss:    "the latest value of a key is missing from a compacted topic",
+	model.CauseDamage:        "the leader's log is damaged at these offsets",
+	model.CauseCrash:         "all in-sync replicas crashed before these records were flushed everywhere",
+	model.CauseLostDisks:     "every replica lost its disk or its directory, and a new directory begins empty",
+	model.CauseUnknown:       "not known",
 }
 
 // LossProof says when the lost records were written, which brokers still have them, whether they were committed,
 // why they are lost, and which groups had read them. With brief, it shows fewer proofs and only the names of the
 // groups.
-func LossProof(l *incident.Loss, brief bool) (out Lines) {
+func LossProof(l *model.Loss, brief bool) (out Lines) {
 	out = append(written(*l), copyLines(l)...)
 	evidence := sortedEvidence(l.Evidence)
 	for i, e := range evidence {
@@ -41,7 +41,7 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 		out.At(GradeLevel(e.Says).When(i == 0), onFirst(i, "committed"), proofLabel(l, e, i == 0)+cited(e))
 	}
 	if len(l.Evidence) == 0 {
-		out.Add("committed", "unknown: "+unproved(epochsOf([]incident.Loss{*l})))
+		out.Add("committed", "unknown: "+unproved(epochsOf([]model.Loss{*l})))
 	}
 	out.Add("acknowledged", acknowledgement(l))
 	out.Add("cause", causeOf(l))
@@ -50,8 +50,8 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 }
 
 // written says in which leader epochs and when the records of some losses were written, if that is known.
-func written(losses ...incident.Loss) (out Lines) {
-	period := incident.Period{FromMs: losses[0].FirstMs, ToMs: losses[0].LastMs}
+func written(losses ...model.Loss) (out Lines) {
+	period := model.Period{FromMs: losses[0].FirstMs, ToMs: losses[0].LastMs}
 	for _, l := range losses[1:] { // one unknown time, which is -1, makes the period unknown
 		period.FromMs = min(period.FromMs, l.FirstMs)
 		period.ToMs = max(period.ToMs, l.LastMs)
@@ -63,7 +63,7 @@ func written(losses ...incident.Loss) (out Lines) {
 }
 
 // WrittenIn names the leader epochs of some losses, and says so if no batch or checkpoint shows them.
-func WrittenIn(losses ...incident.Loss) string {
+func WrittenIn(losses ...model.Loss) string {
 	var certain []int32
 	for l := range lists.Pointers(losses) {
 		if epochs, areCertain := l.WrittenIn(); areCertain {
@@ -98,7 +98,7 @@ func someEpoch(epochs []int32) string {
 }
 
 // epochsOf returns all epochs in which some losses can have been written.
-func epochsOf(losses []incident.Loss) (epochs []int32) {
+func epochsOf(losses []model.Loss) (epochs []int32) {
 	for l := range lists.Pointers(losses) {
 		possible, _ := l.WrittenIn()
 		epochs = append(epochs, possible...)
@@ -109,7 +109,7 @@ func epochsOf(losses []incident.Loss) (epochs []int32) {
 const noCopy = "no copy among these inputs"
 
 // copyLines names the directories and files that have the records of a loss.
-func copyLines(l *incident.Loss) (out Lines) {
+func copyLines(l *model.Loss) (out Lines) {
 	for i, c := range l.Copies {
 		holder := words.If(c.Broker.IsRemoteTier(), "the remote tier: segment ", ReplicaName(c.Broker.Name, c.State)+": ")
 		out.Add(onFirst(i, "still on"), words.When(c.File != c.Broker.Name, holder)+c.File)
@@ -131,7 +131,7 @@ func otherDisks(brokers []int32) string {
 func cited(e commitment.Evidence) string { return e.Claim + "; see " + e.Source }
 
 // acknowledgement says whether a producer got an acknowledgement for lost records, or returns "" if that is not known.
-func acknowledgement(l *incident.Loss) string {
+func acknowledgement(l *model.Loss) string {
 	switch l.Acknowledged {
 	case commitment.AckedAll:
 		return "yes, to an acks=all producer"
@@ -148,7 +148,7 @@ func acknowledgement(l *incident.Loss) string {
 // proofLabel returns the label of a proof, which says whether the records were committed. It adds the
 // offsets if the proof covers only part of the loss. Evidence that decides nothing is labelled only if it
 // is the first in the list.
-func proofLabel(l *incident.Loss, e commitment.Evidence, first bool) string {
+func proofLabel(l *model.Loss, e commitment.Evidence, first bool) string {
 	switch {
 	case e.Says == commitment.Unknown:
 		return words.If(first, "unknown: ", "")
@@ -159,7 +159,7 @@ func proofLabel(l *incident.Loss, e commitment.Evidence, first bool) string {
 }
 
 // coversAll reports whether a proof applies to every offset of a loss.
-func coversAll(l *incident.Loss, e commitment.Evidence) bool {
+func coversAll(l *model.Loss, e commitment.Evidence) bool {
 	return e.From >= e.To || rangeOf(l) == lostRange{e.From, e.To}
 }
 
@@ -176,13 +176,13 @@ func unproved(epochs []int32) string {
 }
 
 // causeOf says why the leader's log lacks the records, and names the election.
-func causeOf(l *incident.Loss) string {
+func causeOf(l *model.Loss) string {
 	e := l.Election
 	if e == nil {
 		return Causes[l.Cause]
 	}
 	when := words.If(e.FromSnapshot, "", words.Time(e.TimeMs)+", ")
-	if l.Cause == incident.CauseUnclean {
+	if l.Cause == model.CauseUnclean {
 		return fmt.Sprintf("unclean election of broker %d for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
 	}
 	return fmt.Sprintf("broker %d had not fetched these records when it was elected for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
@@ -192,9 +192,9 @@ func causeOf(l *incident.Loss) string {
 const shownReaders = 5
 
 // readers names the consumer groups that had read lost records and, unless brief, the effect on each.
-func readers(l *incident.Loss, brief bool) Lines {
+func readers(l *model.Loss, brief bool) Lines {
 	if !brief || len(l.Groups) == 0 {
-		return joinedReaders([]incident.Loss{*l})
+		return joinedReaders([]model.Loss{*l})
 	}
 	var names []string
 	for i := range l.Groups {
@@ -205,9 +205,9 @@ func readers(l *incident.Loss, brief bool) Lines {
 }
 
 // GroupEffect says what happens to a group that had read lost records.
-func GroupEffect(g *incident.GroupLoss) string {
+func GroupEffect(g *model.GroupLoss) string {
 	switch g.Meets {
-	case incident.MeetsReset:
+	case model.MeetsReset:
 		if g.Position < 0 {
 			return "its committed offset is gone, so auto.offset.reset decides where it continues"
 		}
@@ -216,17 +216,17 @@ func GroupEffect(g *incident.GroupLoss) string {
 			return fmt.Sprintf("its offset %d is below the log start offset", g.Position) + reset
 		}
 		return fmt.Sprintf("its offset %d is beyond the log end offset %d%s. If the log grows past %[1]d first, the group skips the new records without any error", g.Position, g.LogEnd, reset)
-	case incident.MeetsTruncation:
+	case model.MeetsTruncation:
 		s := fmt.Sprintf("a Java client since 2.3 notices the truncation below its offset %d", g.Position)
 		if g.GapFrom >= 0 {
 			s += fmt.Sprintf(" and goes back to %d", g.GapFrom)
 		}
 		return s + ". With auto.offset.reset=none it fails with LogTruncationException"
-	case incident.MeetsGap:
+	case model.MeetsGap:
 		return fmt.Sprintf("it continues at offset %d without any error, and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, cmp.Or(g.GapTo, g.Position)))
-	case incident.MeetsAgain:
+	case model.MeetsAgain:
 		return fmt.Sprintf("it is now at offset %d, so it will read the new records that replace the lost ones", g.Position)
-	case incident.MeetsNothing:
+	case model.MeetsNothing:
 		return fmt.Sprintf("it has since continued in the leader's log, and is at offset %d", g.Position) + words.Prefixed("; ", g.Why)
 	}
 	return "the effect is not known: " + g.Why

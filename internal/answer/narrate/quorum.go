@@ -1,7 +1,7 @@
 package narrate
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 )
 
@@ -12,7 +12,7 @@ const (
 )
 
 // UnseenVoters names the voters that were not seen although the quorum needs them. It returns "" if there are none.
-func UnseenVoters(q *incident.Quorum) string {
+func UnseenVoters(q *model.Quorum) string {
 	dead := "--dead " + words.Join(q.Unseen, ",")
 	switch len(q.Unseen) {
 	case 0:

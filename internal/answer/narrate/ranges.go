@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
@@ -30,7 +30,7 @@ func (r lostRange) String() string {
 	return words.Span(r.from, r.to)
 }
 
-func rangeOf(l *incident.Loss) lostRange {
+func rangeOf(l *model.Loss) lostRange {
 	r := lostRange{-1, -1}
 	if l.From != nil {
 		r.from = *l.From
@@ -42,7 +42,7 @@ func rangeOf(l *incident.Loss) lostRange {
 }
 
 // RangesOf returns the offset ranges of the losses that have one of the grades.
-func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
+func RangesOf(losses []model.Loss, grades ...commitment.Grade) lossRanges {
 	var s lossRanges
 	for i := range losses {
 		l := &losses[i]
@@ -50,7 +50,7 @@ func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
 			continue
 		}
 		s.Losses++
-		if l.To == nil && slices.ContainsFunc(losses, func(o incident.Loss) bool { return isLaterLoss(&o, l) }) {
+		if l.To == nil && slices.ContainsFunc(losses, func(o model.Loss) bool { return isLaterLoss(&o, l) }) {
 			continue // "and above" would include all that the log has between the two
 		}
 		r := rangeOf(l)
@@ -65,7 +65,7 @@ func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
 }
 
 // LostRanges returns the offset ranges that count as lost, with the offsets below them that could not be counted.
-func LostRanges(losses []incident.Loss) lossRanges {
+func LostRanges(losses []model.Loss) lossRanges {
 	losses = slices.Clone(losses)
 	for l := range lists.Pointers(losses) {
 		l.From = cmp.Or(l.UncountedFrom, l.From)
@@ -74,7 +74,7 @@ func LostRanges(losses []incident.Loss) lossRanges {
 }
 
 // isLaterLoss reports whether l is a proved loss at higher offsets than another one.
-func isLaterLoss(l, other *incident.Loss) bool {
+func isLaterLoss(l, other *model.Loss) bool {
 	isHigher := l.From != nil && other.From != nil && *l.From > *other.From
 	return isHigher && l.To != nil && l.Committed == commitment.Yes
 }
@@ -102,12 +102,12 @@ func (s *lossRanges) single() bool {
 }
 
 // CountedRanges returns the offset ranges of the losses that count.
-func CountedRanges(losses []incident.Loss) lossRanges {
-	return RangesOf(lists.Filter(losses, func(l incident.Loss) bool { return l.Counts() }), allGrades...)
+func CountedRanges(losses []model.Loss) lossRanges {
+	return RangesOf(lists.Filter(losses, func(l model.Loss) bool { return l.Counts() }), allGrades...)
 }
 
 // LossRange returns the offsets of one loss as a table cell.
-func LossRange(l *incident.Loss) string {
+func LossRange(l *model.Loss) string {
 	if l.From == nil && l.To != nil {
 		return fmt.Sprint("up to ", *l.To-1)
 	}

@@ -3,7 +3,7 @@ package narrate
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
@@ -52,7 +52,7 @@ func (w WayBack) DeletedSentence() string {
 	topics := words.Plural(n, "topic ", "topics ") + topicNames(list)
 	what := topics + words.Plural(n, " was", " were") + " deleted"
 	switch sum := verdict.SumRemains(list); {
-	case slices.ContainsFunc(list, func(t verdict.TopicRemains) bool { return t.Why == incident.RemovedOrMoved }):
+	case slices.ContainsFunc(list, func(t verdict.TopicRemains) bool { return t.Why == model.RemovedOrMoved }):
 		what += ", or moved to brokers that are not among these inputs"
 	case sum.Pending:
 		what = topics + words.Plural(n, " is", " are") + " being deleted"
@@ -62,7 +62,7 @@ func (w WayBack) DeletedSentence() string {
 
 // StraySentence names the topics in -stray directories that no finding reports, or returns "".
 func (w WayBack) StraySentence() string {
-	list := slices.DeleteFunc(w.Topics(incident.RemovedAsStray), func(t verdict.TopicRemains) bool { return t.Reported })
+	list := slices.DeleteFunc(w.Topics(model.RemovedAsStray), func(t verdict.TopicRemains) bool { return t.Reported })
 	if len(list) == 0 {
 		return ""
 	}
@@ -72,7 +72,7 @@ func (w WayBack) StraySentence() string {
 
 // RetentionSentence says what retention has just removed, or returns "".
 func (w WayBack) RetentionSentence() string {
-	list := w.Topics(incident.RemovedByRetention)
+	list := w.Topics(model.RemovedByRetention)
 	if len(list) == 0 {
 		return ""
 	}

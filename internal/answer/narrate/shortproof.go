@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -16,7 +16,7 @@ var allGrades = []commitment.Grade{commitment.Yes, commitment.Unknown, commitmen
 
 // ShortProof is LossProof for all losses of a partition together. The analysis cuts a range wherever its evidence
 // changes. Here each fact appears once, with one row for each set of holders, and one proof.
-func ShortProof(topic string, losses []incident.Loss) Lines {
+func ShortProof(topic string, losses []model.Loss) Lines {
 	return slices.Concat(written(losses...), holderLines(topic, losses), CommitProof(losses),
 		distinctLines("acknowledged", losses, acknowledgement), distinctLines("cause", losses, causeOf), uncountedLines(losses), joinedReaders(losses))
 }
@@ -24,16 +24,16 @@ func ShortProof(topic string, losses []incident.Loss) Lines {
 const uncountedLabel = "may be more"
 
 // uncountedLines says once for each reason why the count of some losses is a lower bound.
-func uncountedLines(losses []incident.Loss) (out Lines) {
-	for why := range groupBy(losses, func(l *incident.Loss) string { return l.Uncounted }).All {
+func uncountedLines(losses []model.Loss) (out Lines) {
+	for why := range groupBy(losses, func(l *model.Loss) string { return l.Uncounted }).All {
 		out.Add(onFirst(len(out), uncountedLabel), why)
 	}
 	return out
 }
 
 // groupBy groups losses by what describe says of them, in the order of their first members.
-func groupBy(losses []incident.Loss, describe func(*incident.Loss) string) *lists.Groups[string, incident.Loss] {
-	var groups lists.Groups[string, incident.Loss]
+func groupBy(losses []model.Loss, describe func(*model.Loss) string) *lists.Groups[string, model.Loss] {
+	var groups lists.Groups[string, model.Loss]
 	for i := range losses {
 		groups.Add(describe(&losses[i]), losses[i])
 	}
@@ -41,7 +41,7 @@ func groupBy(losses []incident.Loss, describe func(*incident.Loss) string) *list
 }
 
 // offsetsOf names the offsets of some losses. Of the many small ranges in a compacted log, it gives only the bounds.
-func offsetsOf(losses []incident.Loss) string {
+func offsetsOf(losses []model.Loss) string {
 	const mostRanges = 4
 	all := RangesOf(losses, allGrades...)
 	if len(all.ranges) <= mostRanges || slices.ContainsFunc(all.ranges, func(r lostRange) bool { return r.to < 0 }) {
@@ -55,7 +55,7 @@ func offsetsOf(losses []incident.Loss) string {
 }
 
 // extentOf gives the offsets of some losses, and the number of their records.
-func extentOf(topic string, losses []incident.Loss) string {
+func extentOf(topic string, losses []model.Loss) string {
 	var count verdict.Count
 	for i := range losses {
 		count.Add(verdict.CountOf(topic, &losses[i]))
@@ -64,7 +64,7 @@ func extentOf(topic string, losses []incident.Loss) string {
 }
 
 // distinctLines returns a line for each thing that describe says. It names the offsets unless it applies to all losses.
-func distinctLines(label string, losses []incident.Loss, describe func(*incident.Loss) string) (out Lines) {
+func distinctLines(label string, losses []model.Loss, describe func(*model.Loss) string) (out Lines) {
 	for text, some := range groupBy(losses, describe).All {
 		if text != "" && len(some) < len(losses) {
 			text = offsetsOf(some) + ": " + text
@@ -75,9 +75,9 @@ func distinctLines(label string, losses []incident.Loss, describe func(*incident
 }
 
 // holderLines returns a line for each set of brokers that have the same lost records.
-func holderLines(topic string, losses []incident.Loss) (out Lines) {
-	var pieces []incident.Loss
-	for piece := range incident.Pieces(losses) {
+func holderLines(topic string, losses []model.Loss) (out Lines) {
+	var pieces []model.Loss
+	for piece := range model.Pieces(losses) {
 		pieces = append(pieces, *piece)
 	}
 	if len(pieces) == 1 {
@@ -94,13 +94,13 @@ func holderLines(topic string, losses []incident.Loss) (out Lines) {
 }
 
 // holdersOf names the brokers that have a loss. It says so if they have it only in files that Kafka is about to remove.
-func holdersOf(l *incident.Loss) string {
+func holdersOf(l *model.Loss) string {
 	if len(l.HeldBy) == 0 {
 		return noCopy
 	}
 	var files []string
 	for _, c := range l.Copies {
-		if c.State == replica.Live || c.State == incident.RemoteState {
+		if c.State == replica.Live || c.State == model.RemoteState {
 			return Brokers(verdict.Union(nil, l.HeldBy...))
 		}
 		files = append(files, StateFiles(c.State))
@@ -111,14 +111,14 @@ func holdersOf(l *incident.Loss) string {
 // proof is one claim, with all the offsets that it covers in some losses.
 type proof struct {
 	commitment.Evidence
-	covered []incident.Loss
+	covered []model.Loss
 	offsets int64
 	// complete counts the losses that it covers entirely.
 	complete int
 }
 
 // proofsOf returns the distinct evidence on losses of one grade. What supports that grade for most offsets comes first.
-func proofsOf(losses []incident.Loss) []*proof {
+func proofsOf(losses []model.Loss) []*proof {
 	var proofs []*proof
 	byClaim := map[commitment.Evidence]*proof{}
 	for i := range losses {
@@ -143,7 +143,7 @@ func proofsOf(losses []incident.Loss) []*proof {
 	return proofs
 }
 
-func (p *proof) cover(l incident.Loss, e commitment.Evidence) {
+func (p *proof) cover(l model.Loss, e commitment.Evidence) {
 	if coversAll(&l, e) {
 		p.complete++
 	} else {
@@ -158,10 +158,10 @@ func (p *proof) cover(l incident.Loss, e commitment.Evidence) {
 
 // CommitProof says whether lost records were committed, with the one proof that covers most of them. Records of another
 // grade get a line of their own.
-func CommitProof(losses []incident.Loss) (out Lines) {
+func CommitProof(losses []model.Loss) (out Lines) {
 	omitted := false
 	for _, grade := range allGrades {
-		some := lists.Without(losses, func(l incident.Loss) bool { return l.Committed != grade })
+		some := lists.Without(losses, func(l model.Loss) bool { return l.Committed != grade })
 		if len(some) == 0 {
 			continue
 		}
@@ -188,12 +188,12 @@ func CommitProof(losses []incident.Loss) (out Lines) {
 }
 
 // effectsByHarm orders what can happen to a group, the least harmful first.
-var effectsByHarm = []incident.Meets{incident.MeetsNothing, incident.MeetsAgain, incident.MeetsUnknown, incident.MeetsTruncation, incident.MeetsReset, incident.MeetsGap}
+var effectsByHarm = []model.Meets{model.MeetsNothing, model.MeetsAgain, model.MeetsUnknown, model.MeetsTruncation, model.MeetsReset, model.MeetsGap}
 
 // joinedReaders has a line for each group that had read lost records: what it had read, and the worst effect on it.
-func joinedReaders(losses []incident.Loss) (out Lines) {
-	var read lists.Groups[string, incident.Loss]
-	worst := map[string]*incident.GroupLoss{}
+func joinedReaders(losses []model.Loss) (out Lines) {
+	var read lists.Groups[string, model.Loss]
+	worst := map[string]*model.GroupLoss{}
 	for _, l := range losses {
 		for i := range l.Groups {
 			g := &l.Groups[i]

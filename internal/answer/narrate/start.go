@@ -9,13 +9,13 @@ import (
 
 	"kafsck/broker"
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 )
 
 // StartEpochs lists the leader epochs of a log after the start, up to a limit.
-func StartEpochs(ps *incident.PartitionStart, most int) string {
+func StartEpochs(ps *model.PartitionStart, most int) string {
 	var parts []string
 	for i, e := range ps.Epochs {
 		if i == most {
@@ -28,7 +28,7 @@ func StartEpochs(ps *incident.PartitionStart, most int) string {
 }
 
 // StartAction says what a start does to a file.
-func StartAction(ps *incident.PartitionStart, x broker.Action) string {
+func StartAction(ps *model.PartitionStart, x broker.Action) string {
 	file := x.File
 	offsets := words.If(x.From < x.ToOffset, ", "+words.Offsets(x.From, x.ToOffset), "")
 	s := ""
@@ -81,7 +81,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 }
 
 // goneProse describes records that a start removes: which other copies have them, and whether they were committed.
-func goneProse(g *incident.GoneRecords) string {
+func goneProse(g *model.GoneRecords) string {
 	s := words.When(isEstimated(*g), "about ") + fmt.Sprintf("%s at %s ", words.Records(g.Records), words.Offsets(g.From, g.To))
 	switch {
 	case !g.Lost:
@@ -104,7 +104,7 @@ func goneProse(g *incident.GoneRecords) string {
 
 // BelowWatermark describes the offsets below the high watermark that are missing after a start has
 // truncated the log.
-func BelowWatermark(ps *incident.PartitionStart) string {
+func BelowWatermark(ps *model.PartitionStart) string {
 	s := ps.BelowWatermark
 	prose := fmt.Sprintf("%s will be missing after the start, although the high watermark is %d. ", words.Offsets(s.From, s.To), s.To)
 	switch {
@@ -119,7 +119,7 @@ func BelowWatermark(ps *incident.PartitionStart) string {
 }
 
 // AsFollower says what a replica truncates after its start, when it begins to follow the leader.
-func AsFollower(f *incident.Follows) string {
+func AsFollower(f *model.Follows) string {
 	s := fmt.Sprintf("as a follower of broker %s%s, it then ", f.Leader.Name, words.If(f.Guess, " (a guess)", ""))
 	if f.Rebuild {
 		s += fmt.Sprintf("discards its log and restarts at %d", f.To)
@@ -130,7 +130,7 @@ func AsFollower(f *incident.Follows) string {
 }
 
 // lostProse counts records by grade: "100 committed records and 3 that may have been committed".
-func lostProse(list []incident.GoneRecords) string {
+func lostProse(list []model.GoneRecords) string {
 	n := map[commitment.Grade]int64{}
 	for _, g := range list {
 		n[g.Committed] += g.Records
@@ -138,7 +138,7 @@ func lostProse(list []incident.GoneRecords) string {
 	return words.When(slices.ContainsFunc(list, isEstimated), "about ") + LostCounts(n)
 }
 
-func isEstimated(g incident.GoneRecords) bool { return g.Of != nil && g.Of.Estimated }
+func isEstimated(g model.GoneRecords) bool { return g.Of != nil && g.Of.Estimated }
 
 // LostCounts formats numbers of records by whether they were committed.
 func LostCounts(n map[commitment.Grade]int64) string {
@@ -161,7 +161,7 @@ func LostCounts(n map[commitment.Grade]int64) string {
 }
 
 // GoneRanges lists the offsets of removed records. Adjacent ranges are joined.
-func GoneRanges(all []incident.GoneRecords) string {
+func GoneRanges(all []model.GoneRecords) string {
 	var parts []string
 	var from int64
 	for i, g := range all {
@@ -176,12 +176,12 @@ func GoneRanges(all []incident.GoneRecords) string {
 }
 
 // everyDir refers to all log directories of a broker, in the singular or the plural.
-func everyDir(b *incident.BrokerStart) string {
+func everyDir(b *model.BrokerStart) string {
 	return words.Plural(len(b.Dirs), "its log directory", "each of its log directories")
 }
 
 // StartFailure says why a broker does not start, or starts without a log directory.
-func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
+func StartFailure(b *model.BrokerStart, who string) (out Lines) {
 	say := func(word, format string, args ...any) { out.At(LevelDamage, word, fmt.Sprintf(format, args...)) }
 	reason := b.Reason()
 	switch {
@@ -210,7 +210,7 @@ func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
 }
 
 // Stray says why a start takes a directory out of service, and how. It returns "" if the directory stays.
-func Stray(ps *incident.PartitionStart) string {
+func Stray(ps *model.PartitionStart) string {
 	if ps.DeletesStray() {
 		return "deleted with its " + words.Records(ps.StrayRecords) + ": " + ps.Stray
 	}
@@ -219,7 +219,7 @@ func Stray(ps *incident.PartitionStart) string {
 
 // Settings lists which settings in a node's server.properties were compared with its directories, and which could not
 // be.
-func Settings(b *incident.BrokerStart) (out []string) {
+func Settings(b *model.BrokerStart) (out []string) {
 	if c := b.Settings; c != nil && len(c.Compared) > 0 {
 		out = append(out, c.File+": compared "+words.List(c.Compared))
 	}
@@ -243,7 +243,7 @@ func Shutdown(d *broker.StartedDir) string {
 }
 
 // BrokerStart describes the start of a broker, apart from its partitions.
-func BrokerStart(b *incident.BrokerStart) Lines {
+func BrokerStart(b *model.BrokerStart) Lines {
 	out := StartFailure(b, "broker "+b.Broker.Name)
 	for _, d := range b.Dirs {
 		out.Add("log dir", d.LogDir.Path+": "+Shutdown(d))
@@ -258,7 +258,7 @@ func BrokerStart(b *incident.BrokerStart) Lines {
 }
 
 // DirectoryStart describes what a start does to a partition directory, most serious first.
-func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
+func DirectoryStart(ps *model.PartitionStart) (out Lines) {
 	if ps.Loaded == nil {
 		return Lines{{"not read", fmt.Sprint(ps.Err), LevelUnread}}
 	}
@@ -291,11 +291,11 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 
 // StartCondition returns the condition on which the predicted starts depend, or "" if there is
 // none.
-func StartCondition(brokers []*incident.BrokerStart) string {
-	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
+func StartCondition(brokers []*model.BrokerStart) string {
+	if slices.ContainsFunc(brokers, func(b *model.BrokerStart) bool { return b.MetadataAbsent }) {
 		return "the controllers still have __cluster_metadata-0, which these inputs lack. If the only controller has lost it, a start renames every partition to -stray. kafsck repair plan --rebuild-metadata writes new metadata."
 	}
-	var refetching []incident.BrokerRef
+	var refetching []model.BrokerRef
 	for _, b := range brokers {
 		if b.Refetches && b.MetadataLoss == "" && b.Doubt == "" {
 			refetching = append(refetching, b.Broker)
@@ -305,7 +305,7 @@ func StartCondition(brokers []*incident.BrokerStart) string {
 }
 
 // DirsCondition returns the condition for nodes whose configured directories are not all among the inputs, or "".
-func DirsCondition(brokers []*incident.BrokerStart) string {
+func DirsCondition(brokers []*model.BrokerStart) string {
 	var dirs []string
 	for _, b := range brokers {
 		if b.Settings != nil && b.Settings.DirsNotGiven != "" {
@@ -320,7 +320,7 @@ func DirsCondition(brokers []*incident.BrokerStart) string {
 
 // Refetching returns the condition under which nodes can start although their own metadata log is missing or
 // unreliable. It returns "" if there are no such nodes.
-func Refetching(nodes []incident.BrokerRef) string {
+func Refetching(nodes []model.BrokerRef) string {
 	if len(nodes) == 0 {
 		return ""
 	}

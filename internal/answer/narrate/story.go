@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -35,7 +35,7 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 	if !crash.Pending {
 		return text, told
 	}
-	told = append(told, lists.Without(events, func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })...)
+	told = append(told, lists.Without(events, func(e verdict.Event) bool { return e.Cause != model.CauseCrash })...)
 	differ := c.Extension.Possible || len(c.Extension.Running) > 0
 	crashed := Crashed(crash) + words.If(differ, ", and the replicas differ in length.", ".")
 	switch {
@@ -97,6 +97,6 @@ func lostShare(e *verdict.Event) string {
 
 // Span formats the period in which records were written, or returns "" if it is unknown. The end is rounded up, so
 // that the text covers the last record.
-func Span(p incident.Period) string {
+func Span(p model.Period) string {
 	return words.If(p.FromMs > 0, words.Period(p.FromMs, p.ToMs+999), "")
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -66,7 +66,7 @@ func EventProse(e *verdict.Event) string {
 		return cmp.Or(Causes[e.Cause], e.Cause) + "," + where
 	}
 	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
-	if e.Cause == incident.CauseUnclean {
+	if e.Cause == model.CauseUnclean {
 		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where) + words.Prefixed("; ", lostShare(e))
 	}
 	return fmt.Sprintf("election of broker %d, which lacked these records,%s", e.Leader, where)

@@ -3,14 +3,15 @@ package narrate
 import (
 	"fmt"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // EndedTransactions counts the transactions that have ended in a copy.
-func EndedTransactions(c *incident.CopyTransactions) string {
+func EndedTransactions(c *txns.CopyTransactions) string {
 	if c.Committed+c.Aborted+c.MarkerOnly == 0 {
 		return "no transaction has ended" + TransactionAnomalies(c)
 	}
@@ -22,7 +23,7 @@ func EndedTransactions(c *incident.CopyTransactions) string {
 }
 
 // TransactionAnomalies lists what is unusual about the transactions of a copy. Each item begins with "; ".
-func TransactionAnomalies(c *incident.CopyTransactions) string {
+func TransactionAnomalies(c *txns.CopyTransactions) string {
 	text := ""
 	if c.AbortedByIndex > 0 {
 		text += "; " + words.Count(c.AbortedByIndex, "aborted transaction is known only from the .txnindex, because its marker cannot", "aborted transactions are known only from the .txnindex, because their markers cannot") + " be read"
@@ -49,7 +50,7 @@ func TransactionAnomalies(c *incident.CopyTransactions) string {
 const Hanging = "no marker will ever arrive, so read_committed consumers are blocked"
 
 // TransactionHeadline sums up the transactions of one copy.
-func TransactionHeadline(all *incident.Transactions, c *incident.CopyTransactions) (Level, string) {
+func TransactionHeadline(all *txns.Transactions, c *txns.CopyTransactions) (Level, string) {
 	hanging := 0
 	for i := range c.Open {
 		if c.Open[i].Hanging {
@@ -71,7 +72,7 @@ func TransactionHeadline(all *incident.Transactions, c *incident.CopyTransaction
 }
 
 // MissingMarker describes entry i of all.Missing.
-func MissingMarker(all *incident.Transactions, i int) string {
+func MissingMarker(all *txns.Transactions, i int) string {
 	m := &all.Missing[i]
 	text := fmt.Sprintf("broker %s has the records of producer %d from offset %d, but not the %s marker that broker %s has at offset %d. The log without the marker reaches offset %d, and ",
 		m.Lacks.Broker.Name, m.ProducerID, m.First, markerWords[m.State], m.Has.Broker.Name, m.Marker, m.Lacks.Log.LogEndOffset-1)
@@ -82,12 +83,12 @@ func MissingMarker(all *incident.Transactions, i int) string {
 }
 
 // WhyOpen says why an open transaction hangs, or does not.
-func WhyOpen(x *incident.OpenTransaction) string {
+func WhyOpen(x *txns.OpenTransaction) string {
 	return fmt.Sprintf("producer %d, offset %d: %s", x.ProducerID, x.First, x.Why) + words.Prefixed(". Uncertain: ", x.Uncertain)
 }
 
 // DoNotAbort is the warning for a hanging transaction that its coordinator committed.
-func DoNotAbort(x *incident.OpenTransaction) string {
+func DoNotAbort(x *txns.OpenTransaction) string {
 	text := fmt.Sprintf("producer %d, offset %d: the coordinator committed this transaction, so aborting it would hide committed records. ", x.ProducerID, x.First)
 	if x.MarkerOnReplica {
 		return text + "Find a replica that has the marker (kafsck diff) and make it the leader"
@@ -97,7 +98,7 @@ func DoNotAbort(x *incident.OpenTransaction) string {
 }
 
 // MayBeCommitted is the warning for a hanging transaction whose marker an election may have removed, or "".
-func MayBeCommitted(x *incident.OpenTransaction) string {
+func MayBeCommitted(x *txns.OpenTransaction) string {
 	if x.LostIn == "" {
 		return ""
 	}
@@ -107,7 +108,7 @@ func MayBeCommitted(x *incident.OpenTransaction) string {
 }
 
 // OpenTransaction describes an open transaction and, if it hangs, what to do.
-func OpenTransaction(p *incident.Partition, all *incident.Transactions, x *incident.OpenTransaction) (out Lines) {
+func OpenTransaction(p *model.Partition, all *txns.Transactions, x *txns.OpenTransaction) (out Lines) {
 	out.At(max(LevelNote, LevelWarning.When(x.Hanging)), x.StateText(), WhyOpen(x))
 	out.Add("coordinator", words.Prefixed("the marker is missing from this log, but the coordinator decided to ", x.Decision))
 	out.Add("coordinator", words.If(x.TransactionalID == "", all.CoordinatorUnknown, ""))
@@ -116,20 +117,20 @@ func OpenTransaction(p *incident.Partition, all *incident.Transactions, x *incid
 		out.At(LevelWarning, "do not abort", DoNotAbort(x))
 	case x.Hanging:
 		out.At(LevelWarning, "check first", MayBeCommitted(x))
-		out.Add("to end it", visible.Command(incident.AbortCommand(p, x)...))
+		out.Add("to end it", visible.Command(txns.AbortCommand(p, x)...))
 	}
 	return out
 }
 
 // EndedTransaction describes a committed or aborted transaction.
-func EndedTransaction(t *replica.Transaction) (out Lines) {
+func EndedTransaction(t *transactions.Transaction) (out Lines) {
 	if t.First < 0 {
 		out.Add(string(t.State), fmt.Sprintf("producer %d: only its marker at offset %d is in this copy", t.ProducerID, t.Marker))
 	} else {
 		out.Add(string(t.State), fmt.Sprintf("producer %d, epoch %d: %s at %s, %s marker at offset %d", t.ProducerID, t.ProducerEpoch,
 			words.Records(t.Records), words.Offsets(t.First, max(t.Last, t.First)+1), markerWords[t.State], t.Marker))
 	}
-	if t.State == replica.TransactionAborted {
+	if t.State == transactions.Aborted {
 		out.Add("", "read_committed consumers do not see its records; read_uncommitted ones do")
 	}
 	return out

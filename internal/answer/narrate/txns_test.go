@@ -3,13 +3,14 @@ package narrate_test
 import (
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/narrate"
 )
 
 func TestCommittedTransactionIsNotAborted(t *testing.T) {
 	for decision, want := range map[string]string{"commit": "do not abort", "abort": "to end it", "": "to end it"} {
-		lines := narrate.OpenTransaction(&incident.Partition{Topic: "t"}, &incident.Transactions{}, &incident.OpenTransaction{Hanging: true, Decision: decision})
+		lines := narrate.OpenTransaction(&model.Partition{Topic: "t"}, &txns.Transactions{}, &txns.OpenTransaction{Hanging: true, Decision: decision})
 		if got := lines[len(lines)-1].Label; got != want {
 			t.Errorf("decision %q: the advice is %q, want %q", decision, got, want)
 		}

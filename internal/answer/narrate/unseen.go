@@ -3,7 +3,7 @@ package narrate
 import (
 	"fmt"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
@@ -46,7 +46,7 @@ func NotKnown(u verdict.Unseen, skipping []receipt.Group, hasReceipt bool) (list
 }
 
 // OnlyOnReplacedDisks names the partitions that have lost all their records with a disk, or returns "". It is not escaped.
-func OnlyOnReplacedDisks(disks []incident.EmptyDisk) string {
+func OnlyOnReplacedDisks(disks []model.EmptyDisk) string {
 	var names []string
 	for _, d := range disks {
 		names = append(names, d.OnlyCopies...)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
@@ -43,7 +44,7 @@ const (
 
 // Node is a row of the table.
 type Node struct {
-	Broker incident.BrokerRef
+	Broker model.BrokerRef
 	State  State
 	Source Source
 	// IsHot is set if its files were read at different moments, or look like that because of a crash.
@@ -82,9 +83,9 @@ func Of(inc *incident.Incident) (t Table) {
 	return t
 }
 
-func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
+func rowOf(cl *model.Cluster, b *logdir.Broker) Node {
 	w := cl.Disks[b].Window
-	n := Node{Broker: cl.BrokerRefs[b], IsHot: w.Hot(), HasReplicas: b.HasPartitions(), IsRegistered: b.IDKnown && incident.IsRunning(cl, b.ID)}
+	n := Node{Broker: cl.BrokerRefs[b], IsHot: w.Hot(), HasReplicas: b.HasPartitions(), IsRegistered: b.IDKnown && model.IsRunning(cl, b.ID)}
 	isInMetadata := b.IDKnown && cl.State != nil && cl.State.Brokers[b.ID] != nil
 	n.IsFenced = isInMetadata && !n.IsRegistered
 	n.wasSeenRunning = copywindow.SeenRunning(b)
@@ -114,7 +115,7 @@ func rowOf(cl *incident.Cluster, b *logdir.Broker) Node {
 }
 
 // OfOlderShard returns as much of the table as the shards of earlier releases show.
-func OfOlderShard(hot []incident.HotCopy, locked []int32) (t Table) {
+func OfOlderShard(hot []model.HotCopy, locked []int32) (t Table) {
 	for _, b := range verdict.BrokerRefs(locked...) {
 		t = append(t, Node{Broker: b, State: Running, Source: Lock, HasReplicas: true})
 	}
@@ -130,7 +131,7 @@ func OfOlderShard(hot []incident.HotCopy, locked []int32) (t Table) {
 
 // WithStopped adds the brokers that the verdicts on the partitions have found down. Some are not among the inputs. A proof
 // that a broker was running outranks those verdicts.
-func (t Table) WithStopped(brokers []incident.BrokerRef) Table {
+func (t Table) WithStopped(brokers []model.BrokerRef) Table {
 	t = slices.Clone(t)
 	for _, b := range lists.Without(brokers, t.IsProvedRunning) {
 		at := slices.IndexFunc(t, func(n Node) bool { return n.Broker == b })
@@ -149,17 +150,17 @@ func (t Table) WithStopped(brokers []incident.BrokerRef) Table {
 }
 
 // Stopped returns the brokers that some judged partition lacks because they are down.
-func (t Table) Stopped() []incident.BrokerRef {
+func (t Table) Stopped() []model.BrokerRef {
 	return verdict.Union(nil, t.Where(func(n Node) bool { return n.isStopped })...)
 }
 
 // IsStopped reports whether a broker is among those of Stopped.
-func (t Table) IsStopped(b incident.BrokerRef) bool {
+func (t Table) IsStopped(b model.BrokerRef) bool {
 	return slices.ContainsFunc(t, func(n Node) bool { return n.Broker == b && n.isStopped })
 }
 
 // Where returns the nodes for which is returns true.
-func (t Table) Where(is func(Node) bool) (list []incident.BrokerRef) {
+func (t Table) Where(is func(Node) bool) (list []model.BrokerRef) {
 	for _, n := range t {
 		if is(n) {
 			list = append(list, n.Broker)
@@ -169,32 +170,32 @@ func (t Table) Where(is func(Node) bool) (list []incident.BrokerRef) {
 }
 
 // IsProvedRunning reports whether something shows that a node was running, and not just that nothing stopped it.
-func (t Table) IsProvedRunning(b incident.BrokerRef) bool {
+func (t Table) IsProvedRunning(b model.BrokerRef) bool {
 	return slices.Contains(t.Where(Node.isProvedRunning), b)
 }
 
 func (n Node) isProvedRunning() bool { return n.State == Running && n.Source != NoFencing }
 
 // SeemsToServe is like IsProvedRunning, but includes a hot copy, and leaves out a process that has not registered.
-func (t Table) SeemsToServe(b incident.BrokerRef) bool {
+func (t Table) SeemsToServe(b model.BrokerRef) bool {
 	return slices.Contains(t.Where(func(n Node) bool {
 		return n.IsHot || (n.isProvedRunning() && !n.LooksStopped)
 	}), b)
 }
 
 // Locked returns the nodes that run on their directories among the inputs.
-func (t Table) Locked() []incident.BrokerRef {
+func (t Table) Locked() []model.BrokerRef {
 	return t.Where(func(n Node) bool { return n.Source == Lock })
 }
 
 // HasProcess reports whether a node was seen to hold its lock. It may still wait for the quorum, and no metadata then show it.
-func (t Table) HasProcess(b incident.BrokerRef) bool {
+func (t Table) HasProcess(b model.BrokerRef) bool {
 	return slices.Contains(t.Where(func(n Node) bool { return n.Source == Lock || n.Source == Bundle }), b)
 }
 
 // Unsure returns the brokers of which only the operator can say whether they were running. afterStart is set once the
 // brokers are back: without new records, a copy then looks as if it were from before the start.
-func (t Table) Unsure(afterStart bool) []incident.BrokerRef {
+func (t Table) Unsure(afterStart bool) []model.BrokerRef {
 	return t.Where(func(n Node) bool {
 		isInferred := n.Source == Files && n.HasReplicas && n.Broker.Known
 		if afterStart && n.LooksStopped {
@@ -206,7 +207,7 @@ func (t Table) Unsure(afterStart bool) []incident.BrokerRef {
 
 // FencedSinceCopy returns the brokers with replicas that only the newest metadata show as down. An idle broker's files are
 // much older than its fencing, and so look like those of a running one.
-func (t Table) FencedSinceCopy() []incident.BrokerRef {
+func (t Table) FencedSinceCopy() []model.BrokerRef {
 	return t.Where(func(n Node) bool {
 		isInferred := n.Source == Files || n.Source == NoFencing
 		isBroker := n.HasReplicas && n.Broker.Known

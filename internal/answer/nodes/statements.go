@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -48,7 +49,7 @@ func (t Table) CountDown() (down, all int) {
 }
 
 // OutOfService returns the brokers with replicas that CountDown counts.
-func (t Table) OutOfService() []incident.BrokerRef {
+func (t Table) OutOfService() []model.BrokerRef {
 	return t.Where(func(n Node) bool { return n.HasReplicas && n.isOutOfService() })
 }
 

@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 	"kafsck/replica"
 )
 
@@ -41,7 +41,7 @@ type GoneRecords struct {
 	At     []PartitionLoss
 }
 
-func (g *GoneRecords) add(p *incident.Partition, losses []incident.Loss) {
+func (g *GoneRecords) add(p *model.Partition, losses []model.Loss) {
 	g.Totals.Add(verdict.Total(p.Topic, losses))
 	for _, l := range losses {
 		g.At = append(g.At, PartitionLoss{p.Name, l})
@@ -51,7 +51,7 @@ func (g *GoneRecords) add(p *incident.Partition, losses []incident.Loss) {
 // PartitionLoss is a loss with the name of its partition.
 type PartitionLoss struct {
 	Partition string
-	Loss      incident.Loss
+	Loss      model.Loss
 }
 
 // heldLoss is a loss reduced to what Weigh needs.
@@ -63,18 +63,18 @@ type heldLoss struct {
 }
 
 // PlanNeedsAttention reports whether a plan has any actions or leaves findings unrepaired.
-func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Findings() > 0 }
+func PlanNeedsAttention(p *plan.Plan) bool { return len(p.Actions) > 0 || p.Findings() > 0 }
 
 // Add adds the losses of a partition.
-func (c *RepairCost) Add(p *incident.Partition) {
+func (c *RepairCost) Add(p *model.Partition) {
 	c.Reported.Add(verdict.Total(p.Topic, p.Losses))
-	c.AtRisk.Add(verdict.Total(p.Topic, lists.Without(p.Losses, func(l incident.Loss) bool { return verdict.LossClass(p, &l) != verdict.AtRisk })))
+	c.AtRisk.Add(verdict.Total(p.Topic, lists.Without(p.Losses, func(l model.Loss) bool { return verdict.LossClass(p, &l) != verdict.AtRisk })))
 	c.addGone(p)
-	for l := range incident.Pieces(p.Losses) {
+	for l := range model.Pieces(p.Losses) {
 		if !l.Counts() || l.From == nil || l.To == nil || l.Records == nil {
 			continue
 		}
-		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, count: verdict.Total(p.Topic, []incident.Loss{*l}).Lost(), grade: l.Committed}
+		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, count: verdict.Total(p.Topic, []model.Loss{*l}).Lost(), grade: l.Committed}
 		for _, ref := range l.Copies {
 			if ref.State == replica.Live {
 				held.brokers = append(held.brokers, ref.Broker.ID)
@@ -87,9 +87,9 @@ func (c *RepairCost) Add(p *incident.Partition) {
 	}
 }
 
-func (c *RepairCost) addGone(p *incident.Partition) {
-	gone := lists.Filter(p.Losses, func(l incident.Loss) bool { return l.Counts() && l.From != nil && len(l.Copies) == 0 })
-	isProved := func(l incident.Loss) bool { return verdict.Total(p.Topic, []incident.Loss{l}).HasProvedLoss() }
+func (c *RepairCost) addGone(p *model.Partition) {
+	gone := lists.Filter(p.Losses, func(l model.Loss) bool { return l.Counts() && l.From != nil && len(l.Copies) == 0 })
+	isProved := func(l model.Loss) bool { return verdict.Total(p.Topic, []model.Loss{l}).HasProvedLoss() }
 	c.Gone.add(p, lists.Filter(gone, isProved))
 	c.MaybeGone.add(p, lists.Without(gone, isProved))
 }
@@ -98,7 +98,7 @@ func (c *RepairCost) addGone(p *incident.Partition) {
 func (c *RepairCost) HasGone() bool { return len(c.Gone.At)+len(c.MaybeGone.At) > 0 }
 
 // Weigh returns a copy of c that also describes the records that plan p drops.
-func (c RepairCost) Weigh(p *repair.Plan) RepairCost {
+func (c RepairCost) Weigh(p *plan.Plan) RepairCost {
 	counted := map[*heldLoss]bool{}
 	others := map[string][]replica.Span{}
 	for i := range p.Actions {

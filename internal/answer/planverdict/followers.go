@@ -5,10 +5,10 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // SelfTruncating records the offset to which each diverged follower truncates its own log when it starts.
@@ -20,7 +20,7 @@ type follower struct {
 }
 
 // Add adds the diverged followers of a partition whose leader is known.
-func (s *SelfTruncating) Add(p *incident.Partition) {
+func (s *SelfTruncating) Add(p *model.Partition) {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || p.Ruling.Guess || !p.Cluster.TruncatesOnFetch() {
 		return
@@ -42,10 +42,10 @@ func (s *SelfTruncating) Add(p *incident.Partition) {
 }
 
 // Covers reports whether a plan only truncates records that the followers would truncate anyway when they start.
-func (s *SelfTruncating) Covers(p *repair.Plan) bool {
-	return len(p.Actions) > 0 && !slices.ContainsFunc(p.Actions, func(a repair.Action) bool {
+func (s *SelfTruncating) Covers(p *plan.Plan) bool {
+	return len(p.Actions) > 0 && !slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
 		id := p.Roots[a.Root].Broker
-		if a.Kind != repair.Truncate || id == nil || len(a.Loses) != 1 {
+		if a.Kind != plan.Truncate || id == nil || len(a.Loses) != 1 {
 			return true
 		}
 		if slices.ContainsFunc(a.Findings, isOfEpochFile) { // a follower needs that file to truncate
@@ -62,24 +62,24 @@ func isOfEpochFile(code string) bool {
 
 // OfElection reports whether a finding that a plan does not repair results from an election rather than from
 // damage.
-func OfElection(l repair.Left) bool {
+func OfElection(l plan.Left) bool {
 	return slices.Contains([]finding.Code{finding.Divergence, finding.AckedRecordsOnlyOn, finding.ReplicaAheadOfLeader, finding.UncleanElectionEstimate,
 		finding.EpochSkipsCommittedRange, finding.MetadataStale, finding.LeaderNotAmongInputs}, finding.Code(l.Code))
 }
 
 // OpenForks returns the divergences that would remain after a repair plan has been applied.
-func OpenForks(forks []verdict.Fork, plan *repair.Plan) []verdict.Fork {
+func OpenForks(forks []verdict.Fork, p *plan.Plan) []verdict.Fork {
 	open := map[string]bool{}
-	for _, l := range plan.Left {
+	for _, l := range p.Left {
 		open[l.Partition] = open[l.Partition] || l.Code == string(finding.Divergence)
 	}
-	promises := map[string][]repair.Promise{}
-	for _, x := range plan.Promises {
+	promises := map[string][]plan.Promise{}
+	for _, x := range p.Promises {
 		promises[x.Partition] = append(promises[x.Partition], x)
 	}
 	return lists.Without(forks, func(f verdict.Fork) bool {
-		return !open[f.Partition] || slices.ContainsFunc(promises[f.Partition], func(x repair.Promise) bool {
-			id := plan.Roots[x.Root].Broker
+		return !open[f.Partition] || slices.ContainsFunc(promises[f.Partition], func(x plan.Promise) bool {
+			id := p.Roots[x.Root].Broker
 			return id != nil && *id == f.Follower && x.LogEndOffset <= f.Offset
 		})
 	})

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/needs"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
@@ -14,18 +14,18 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // needsNoFolder reports whether the steps change no segment of such a node, or keep what they change on its machine.
 func (r *runbook) needsNoFolder() bool {
-	planChangesLogs := r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return a.ChangesLogs() })
+	planChangesLogs := r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a plan.Action) bool { return a.ChangesLogs() })
 	changesLogs := r.restart.Plan.Logs || planChangesLogs
 	isHarmless := r.standsAlone() && !changesLogs && !r.list.Has(steps.Save, steps.Restore, steps.Close)
 	return isHarmless || r.isOnOneMachine
 }
 
-func (r *runbook) repairByOneCommand(more ...incident.BrokerRef) {
+func (r *runbook) repairByOneCommand(more ...model.BrokerRef) {
 	brokers := verdict.Union(r.repaired(), more...)
 	s := r.add(steps.Plan, "plan the repair", brokers, "Repair the files in place.")
 	if r.Case.Seen.WithoutMetadata && r.restart.Plan.Damaged && !r.Metadata.Journal {
@@ -112,7 +112,7 @@ func (r *runbook) startOnlyNode() {
 		return
 	}
 	lostRecords := r.Case.Missing().Partitions > 0
-	lacksRecords := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsHole || x.EndsEarly() })
+	lacksRecords := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart == model.KeepsHole || x.EndsEarly() })
 	r.addStart(r.toStart, "%s %s.", words.If(lostRecords || lacksRecords, "If a backup has what is missing, put it back and run this again. Otherwise start", "Start"), r.nodes(r.toStart))
 	r.adviseAfterLoss(lostRecords)
 }
@@ -189,7 +189,7 @@ func (r *runbook) repairWithoutBroker() steps.List {
 }
 
 // nodes is narrate.Brokers, but does not call a dedicated controller a broker, or a lone node by its folder's name.
-func (r *facts) nodes(list []incident.BrokerRef) string {
+func (r *facts) nodes(list []model.BrokerRef) string {
 	if len(list) > 0 && len(ids(list)) == 0 && len(r.Case.Seen.Brokers) <= 1 {
 		return "this node"
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -16,19 +16,20 @@ import (
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/assemble"
+	"kafsck/repair/plan"
 )
 
 // AfterApply returns the steps that remain once a plan has been applied. patches is the command that writes the same
 // actions as patches. It is needed if the result went to a new directory, which repairs no broker.
-func AfterApply(d *repair.Done, patches []string, commandConfig string) steps.List {
+func AfterApply(d *plan.Done, patches []string, commandConfig string) steps.List {
 	if d.Plan.Salvaged != nil {
 		return AfterSalvage(d.Plan, d.Out, commandConfig)
 	}
 	return securedFor(d.Plan, afterApply(d, patches), commandConfig)
 }
 
-func afterApply(d *repair.Done, patches []string) (list steps.List) {
+func afterApply(d *plan.Done, patches []string) (list steps.List) {
 	p := d.Plan
 	switch {
 	case !d.OK() && !p.ReplacesMetadata(): // such a plan repairs no other file, and is always followed by the verdict
@@ -48,14 +49,14 @@ func afterApply(d *repair.Done, patches []string) (list steps.List) {
 }
 
 // AfterPatches returns the steps that apply a plan's patches from folder, followed by the remaining steps.
-func AfterPatches(d *repair.Done, folder string, patches []repair.Patch, commandConfig string) steps.List {
+func AfterPatches(d *plan.Done, folder string, patches []plan.Patch, commandConfig string) steps.List {
 	return securedFor(d.Plan, append(patchSteps(folder, patches), afterRepair(d, true)...), commandConfig)
 }
 
-func patchSteps(folder string, patches []repair.Patch) (list steps.List) {
-	var all []incident.BrokerRef
+func patchSteps(folder string, patches []plan.Patch) (list steps.List) {
+	var all []model.BrokerRef
 	apply := new(task.ApplyPatches)
-	add := func(brokers []incident.BrokerRef, text, name string, dirs []string) {
+	add := func(brokers []model.BrokerRef, text, name string, dirs []string) {
 		if len(dirs) == 0 {
 			text, dirs = text+" LOGDIR... are all its log directories.", []string{"LOGDIR..."}
 		}
@@ -67,7 +68,7 @@ func patchSteps(folder string, patches []repair.Patch) (list steps.List) {
 	}
 	for _, x := range patches {
 		apply.Files = append(apply.Files, path.Join(folder, x.Name))
-		var brokers []incident.BrokerRef
+		var brokers []model.BrokerRef
 		who := "its broker"
 		if x.Broker != nil {
 			brokers, who = verdict.BrokerRefs(*x.Broker), fmt.Sprint("node ", *x.Broker)
@@ -85,7 +86,7 @@ func patchSteps(folder string, patches []repair.Patch) (list steps.List) {
 
 // BeforePatch returns the steps for a patch that has found its broker running, for example after a service manager has
 // restarted it. The patch still refuses if the broker has changed one of its files.
-func BeforePatch(p *repair.Patch, again []string) (list steps.List) {
+func BeforePatch(p *plan.Patch, again []string) (list steps.List) {
 	brokers := brokerIfKnown(p.Broker)
 	addTo(&list, steps.Stop, "stop the broker", brokers, "Stop this broker, and keep its service manager from starting it again.")
 	addTo(&list, steps.Repair, "apply the patch", brokers, "Apply the patch again.").Command = visible.Command(again...)
@@ -94,8 +95,8 @@ func BeforePatch(p *repair.Patch, again []string) (list steps.List) {
 
 // AfterLockedRepair returns the steps for a repair in place that has found a broker running. That broker has changed its
 // files, so the plan no longer holds.
-func AfterLockedRepair(p *repair.Plan) steps.List {
-	c := cmp.Or(p.Continuation, new(repair.Continuation))
+func AfterLockedRepair(p *plan.Plan) steps.List {
+	c := cmp.Or(p.Continuation, new(plan.Continuation))
 	paths := p.Paths
 	if c.Incident != "" {
 		paths = []string{c.Incident}
@@ -107,7 +108,7 @@ func AfterLockedRepair(p *repair.Plan) steps.List {
 }
 
 // unconfirmedKinds returns the value of --confirm that includes all actions of a plan, or "".
-func unconfirmedKinds(p *repair.Plan) string {
+func unconfirmedKinds(p *plan.Plan) string {
 	var kinds []string
 	for _, a := range p.Unconfirmed() {
 		kinds = lists.AppendNew(kinds, string(a.Kind))
@@ -124,7 +125,7 @@ func AfterLackingBundle(c Commands) steps.List {
 	return verdictOnNewInputs("A broker may have started since it was collected. ", c.Continuation(), false)
 }
 
-func brokerIfKnown(id *int32) []incident.BrokerRef {
+func brokerIfKnown(id *int32) []model.BrokerRef {
 	if id == nil {
 		return nil
 	}
@@ -133,17 +134,17 @@ func brokerIfKnown(id *int32) []incident.BrokerRef {
 
 // BeforePlanOn returns the steps for a plan that would change the directory of a running broker. A bundle goes on showing
 // that broker as running, so a new one has to come before the next plan.
-func BeforePlanOn(running *repair.Running, again string, p Progress) (list steps.List) {
+func BeforePlanOn(running *assemble.Running, again string, p Progress) (list steps.List) {
 	addTo(&list, steps.Stop, "stop the broker", brokerIfKnown(running.Broker), "Stop the broker that runs on %s. A partition that it leads stays online only if another replica is in sync.", running.Dir)
 	if running.IsBundle {
 		return append(list, verdictOnNewInputs("", p.Continuation(), false)...)
 	}
-	return append(list, BeforePlan(new(repair.NeedDetail), again)...)
+	return append(list, BeforePlan(new(assemble.NeedDetail), again)...)
 }
 
 // afterRepair returns the steps that lead to the verdict on the result. It ignores those that the plan has stored,
 // because earlier releases have put a start there. patched is set if the inputs do not show the result.
-func afterRepair(d *repair.Done, patched bool) steps.List {
+func afterRepair(d *plan.Done, patched bool) steps.List {
 	paths := resultPaths(d)
 	if patched {
 		paths = []string{newCopies}
@@ -154,10 +155,10 @@ func afterRepair(d *repair.Done, patched bool) steps.List {
 const checkTitle = "check the result"
 
 // CheckAfter returns the steps that follow the patches of a plan. They are stored in the plan.
-func CheckAfter(p *repair.Plan) steps.List { return checkResult(&repair.Done{Plan: p}, true) }
+func CheckAfter(p *plan.Plan) steps.List { return checkResult(&plan.Done{Plan: p}, true) }
 
 // checkResult returns the steps that get the verdict on the repaired directories.
-func checkResult(d *repair.Done, patched bool) steps.List {
+func checkResult(d *plan.Done, patched bool) steps.List {
 	p := d.Plan
 	c := p.Continuation
 	if c == nil {
@@ -178,14 +179,14 @@ func checkResult(d *repair.Done, patched bool) steps.List {
 		return verdictOnNewInputs("", c, stopped)
 	}
 	if d.Out != "" { // the folder does not have that result
-		c = &repair.Continuation{Flags: c.Flags}
+		c = &plan.Continuation{Flags: c.Flags}
 	}
 	return steps.List{checkStep("the result", resultPaths(d), c, stopped)}
 }
 
 // resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck could
 // mistake another broker for the leader.
-func resultPaths(d *repair.Done) (paths []string) {
+func resultPaths(d *plan.Done) (paths []string) {
 	if d.Out == "" && d.Plan.Inseparable() == nil && len(d.Plan.Paths) > 0 {
 		return d.Plan.Paths // these include bundles and ZooKeeper's data
 	}
@@ -206,12 +207,12 @@ func resultPaths(d *repair.Done) (paths []string) {
 }
 
 // isRepaired reports whether any action was applied to a root.
-func isRepaired(d *repair.Done, root int) bool {
-	return slices.ContainsFunc(d.Plan.Actions, func(a repair.Action) bool { return a.Root == root && slices.Contains(d.Carried, a.ID) })
+func isRepaired(d *plan.Done, root int) bool {
+	return slices.ContainsFunc(d.Plan.Actions, func(a plan.Action) bool { return a.Root == root && slices.Contains(d.Carried, a.ID) })
 }
 
 // releaseOf returns the release that a plan was made for.
-func releaseOf(p *repair.Plan) broker.Version {
+func releaseOf(p *plan.Plan) broker.Version {
 	v, err := broker.ParseVersion(p.Kafka)
 	if err != nil {
 		return broker.Latest

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -40,7 +40,7 @@ func withFolder(folder, command string) string {
 }
 
 // addMove adds the move out of one log directory. Every refetch by hand is such a step.
-func (r *runbook) addMove(b incident.BrokerRef, title, text, dir string, names []string, emptiesMarker bool) *steps.Step {
+func (r *runbook) addMove(b model.BrokerRef, title, text, dir string, names []string, emptiesMarker bool) *steps.Step {
 	s := r.addInLogDir(b, title, text, dir, len(names) > 0)
 	s.Command = moveCommand(r.pathOfLogDir(dir), names, emptiesMarker)
 	return s
@@ -51,20 +51,20 @@ func (r *facts) pathOfLogDir(dir string) string {
 }
 
 // addInLogDir adds a step on one log directory, and explains its placeholders.
-func (r *runbook) addInLogDir(b incident.BrokerRef, title, text, dir string, usesAside bool) *steps.Step {
+func (r *runbook) addInLogDir(b model.BrokerRef, title, text, dir string, usesAside bool) *steps.Step {
 	if usesAside && !r.namesAside {
 		text += " ASIDE is the full path of a new folder outside all log directories; keep it. On another disk, it needs room for those files."
 		r.namesAside = true
 	}
 	text += words.When(r.pathOfLogDir(dir) == anyLogDir && r.Metadata.OneDisk.Dirs > 1, " Here LOGDIR is only "+dir+".")
-	s := r.add(steps.Manual, title, []incident.BrokerRef{b}, "%s", text)
+	s := r.add(steps.Manual, title, []model.BrokerRef{b}, "%s", text)
 	s.OnBroker = true
 	return s
 }
 
 // copyTruncated adds the copy of the .deleted files that a truncation has left. One disk cannot show whether those records were
 // committed. A log that is moved aside takes them along, and the cluster's answer leads to an export of what is lost.
-func (r *runbook) copyTruncated(b incident.BrokerRef) {
+func (r *runbook) copyTruncated(b model.BrokerRef) {
 	const folder = "ASIDE/truncated"
 	if r.hasAnswer() {
 		return
@@ -105,12 +105,12 @@ func entriesOf(logs []verdict.OwnLog) []string {
 }
 
 // refetchOwn adds one move for each log directory in which logs have to be fetched again.
-func (r *runbook) refetchOwn(b incident.BrokerRef) {
+func (r *runbook) refetchOwn(b model.BrokerRef) {
 	groups := byLogDir(r.leftToMove())
 	for dir, logs := range groups.All {
 		emptiesMarker := r.judgement().EmptiesMarker(logs)
 		present := lists.Without(logs, func(x verdict.OwnLog) bool { return x.IsMissing || x.StaysInPlace })
-		hasBadBatch := slices.ContainsFunc(present, func(x verdict.OwnLog) bool { return x.AtStart == incident.KeepsDamage })
+		hasBadBatch := slices.ContainsFunc(present, func(x verdict.OwnLog) bool { return x.AtStart == model.KeepsDamage })
 		var costs []verdict.Refetch
 		for _, x := range present {
 			costs = append(costs, verdict.Refetch{ElectedPartition: x.ElectedPartition, RefusesAcks: x.RefusesAcks, MayRefuseAcks: x.MayRefuseAcks})
@@ -127,7 +127,7 @@ func (r *runbook) refetchOwn(b incident.BrokerRef) {
 }
 
 // offerRefetch adds the move of the logs whose oldest segments may have been deleted by hand. The files do not show that.
-func (r *runbook) offerRefetch(b incident.BrokerRef) {
+func (r *runbook) offerRefetch(b model.BrokerRef) {
 	groups := byLogDir(r.judgement().MayLackOldest())
 	for dir, logs := range groups.All {
 		text := "Only if old segments of " + fewLogs(logs) + " were deleted by hand, move that log aside. Otherwise, once this broker leads, all replicas delete those records."
@@ -141,7 +141,7 @@ func (r *runbook) offerRefetch(b incident.BrokerRef) {
 }
 
 // refetchMetadata adds the move of the node's damaged metadata files.
-func (r *runbook) refetchMetadata(b incident.BrokerRef) {
+func (r *runbook) refetchMetadata(b model.BrokerRef) {
 	if names := r.judgement().MovedMetadata(); len(names) > 0 && !r.hasMoved(repair.MetadataDir) {
 		text := "Move " + words.Few(names, examples) + " aside. The node gets the metadata from the controllers again."
 		r.addMove(b, "move the damaged metadata aside", text, r.Metadata.OneDisk.Voting.LogDir, names, false)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
@@ -79,11 +79,11 @@ func (r *facts) addCure(s *steps.Step, f *finding.Finding) {
 }
 
 // failedBroker returns the broker of a failed start. It has no name if the log does not show one.
-func failedBroker(f *finding.Finding) incident.BrokerRef {
+func failedBroker(f *finding.Finding) model.BrokerRef {
 	if named := verdict.BrokerNamed(f.At.Broker); len(named) > 0 {
 		return named[0]
 	}
-	return incident.BrokerRef{ID: -1}
+	return model.BrokerRef{ID: -1}
 }
 
 // adviseOnFailedStarts adds what only the server logs show. It works on the finished list, and puts the advice just
@@ -99,7 +99,7 @@ func (r *runbook) adviseOnFailedStarts() (ends bool) {
 	isEmpty := len(r.list) == 0
 	rest := slices.Clone(r.list[at:])
 	r.list = r.list[:at]
-	var unseen []incident.BrokerRef
+	var unseen []model.BrokerRef
 	for _, f := range r.restart.Failed {
 		switch b := failedBroker(&f); {
 		case r.isDead(b.ID):
@@ -118,7 +118,7 @@ func (r *runbook) adviseOnFailedStarts() (ends bool) {
 }
 
 // filesShowCause reports whether the files of a broker need a repair, or have had one.
-func (r *facts) filesShowCause(b incident.BrokerRef) bool {
+func (r *facts) filesShowCause(b model.BrokerRef) bool {
 	repaired := slices.Concat(r.restart.Damaged, r.repairedBefore())
 	mayBeRepaired := b.Name == "" && len(repaired) > 0
 	return slices.Contains(repaired, b) || mayBeRepaired

@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // resetGroups adds the steps that reset the groups that had read permanently lost records, unless a plan lists them.
@@ -50,8 +50,8 @@ func (r *runbook) startClients() {
 	}
 	if p := r.rebuilt(); p != nil {
 		r.add(steps.Clients, "start the clients", nil, "Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s%s",
-			words.If(slices.Contains(p.Rebuilt.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
-			words.If(slices.Contains(p.Rebuilt.NotRebuilt, repair.NoTopicSettings), " Topics whose settings were lost keep all records until you set their retention, so watch the disk space. "+narrate.UncleanedWarning+".", ""),
+			words.If(slices.Contains(p.Rebuilt.NotRebuilt, plan.NoACLs), "ACLs, ", ""),
+			words.If(slices.Contains(p.Rebuilt.NotRebuilt, plan.NoTopicSettings), " Topics whose settings were lost keep all records until you set their retention, so watch the disk space. "+narrate.UncleanedWarning+".", ""),
 			staleIDAdvice(p.Rebuilt.StaleIDs))
 		if kafkacmd.EligibleLeaders.In(releaseOf(p)) {
 			r.add(steps.UndoSetting, "turn on eligible leader replicas", nil, "Eligible leader replicas had to be off for the first start. If the cluster used them, as those created with Kafka 4.1 or later do, turn them on. "+

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
@@ -121,7 +121,7 @@ func (r *facts) whyNotRestored(gaps []closing.Gap) string {
 
 // overlaps reports whether a set has any record of a gap.
 func overlaps(saved verdict.Saved, g *closing.Gap) bool {
-	lacking := saved.Lacks(&incident.RecordRange{Partition: g.Partition.Name, TopicID: g.Partition.TopicID, Epochs: []int32{g.Epoch}, From: g.From, To: g.To})
+	lacking := saved.Lacks(&model.RecordRange{Partition: g.Partition.Name, TopicID: g.Partition.TopicID, Epochs: []int32{g.Epoch}, From: g.From, To: g.To})
 	return lacking < g.To-g.From
 }
 

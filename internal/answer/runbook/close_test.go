@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -30,7 +30,7 @@ func TestTheClosingCheckNeverComparesAFolderWithItself(t *testing.T) {
 }
 
 func TestTheDecisionOnMissingRecordsGivesItsReason(t *testing.T) {
-	gap := closing.Gap{Partition: &incident.Partition{Name: "t-0"}, Outcomes: []receipt.Outcome{receipt.Uncommitted}}
+	gap := closing.Gap{Partition: &model.Partition{Name: "t-0"}, Outcomes: []receipt.Outcome{receipt.Uncommitted}}
 	gap.From = 5
 	gap.To = 7
 	for exportedTo, want := range map[int64]string{5: "t-0 are in no export", 7: "aborted or without a commit"} {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
@@ -51,7 +51,7 @@ func (r *runbook) followCluster() (ends bool) {
 	isStopped := !a.IsLocked && !a.RunsElsewhere()
 	r.toStart = nil
 	if isStopped {
-		r.toStart = []incident.BrokerRef{a.Broker}
+		r.toStart = []model.BrokerRef{a.Broker}
 	}
 	checksFiles := r.Verb != "export" && r.Verb != "loss"
 	needsStart := isStopped || (a.IsLocked && r.isSick())
@@ -65,7 +65,7 @@ func (r *runbook) followCluster() (ends bool) {
 		r.list = append(r.list, GoOn(r.goOn("")))
 	case r.hasUnsaved():
 		r.exportLost()
-	case r.restores() && len(a.With(incident.AskedUnled)) == 0:
+	case r.restores() && len(a.With(model.AskedUnled)) == 0:
 		r.abortSavedCommits()
 		r.restoreAndCheck()
 	case a.RunsElsewhere():
@@ -85,7 +85,7 @@ func (r *facts) hasOnlyCopies() bool {
 	for _, x := range r.Case.Asked.Replicas {
 		replicas[x.Name] = x
 	}
-	return slices.ContainsFunc(r.unsavedRanges(), func(unsaved incident.RecordRange) bool {
+	return slices.ContainsFunc(r.unsavedRanges(), func(unsaved model.RecordRange) bool {
 		x, found := replicas[unsaved.Partition]
 		if !found || !x.Outcome.HasLeader() {
 			return true
@@ -170,7 +170,7 @@ func (r *runbook) awaitSync() {
 		x := a.Stuck()[0]
 		r.checkLeader(x, fmt.Sprintf("If %s stays at offset %d, its leader probably cannot read that batch, and another refetch would not help.", x.Name, *x.State.StuckAt)).
 			Instead = []steps.Alternative{{Text: "If it is only throttled or busy, wait, and run this again:", Command: r.Again(""), Repeats: true}}
-	case len(a.With(incident.AskedCatchingUp)) > 0:
+	case len(a.With(model.AskedCatchingUp)) > 0:
 		r.list = append(r.list, Repeat("Wait, and run this again.", r.Again("")))
 	case r.Unfiltered != "":
 	case a.HasOtherDisks || len(a.NotOnDisk) > 0:
@@ -244,7 +244,7 @@ func (r *runbook) holdStop() (ends bool) {
 }
 
 // repairsWithCluster reports whether kafsck repair takes the next steps, and asks the cluster for that.
-func (r *facts) repairsWithCluster(b incident.BrokerRef) bool {
+func (r *facts) repairsWithCluster(b model.BrokerRef) bool {
 	if !r.hasAnswer() || r.Planned != nil || len(r.Bundles) > 0 {
 		return false
 	}
@@ -256,8 +256,8 @@ func (r *facts) repairsWithCluster(b incident.BrokerRef) bool {
 	return r.isRunning(b) || needsWork
 }
 
-func (r *runbook) repairWithCluster(b incident.BrokerRef) {
-	s := r.add(steps.Plan, "plan the repair", []incident.BrokerRef{b}, "Prepare the start.")
+func (r *runbook) repairWithCluster(b model.BrokerRef) {
+	s := r.add(steps.Plan, "plan the repair", []model.BrokerRef{b}, "Prepare the start.")
 	s.GoOn("It shows one plan, and asks before it repairs a file or moves a log aside.")
 	s.Command = r.goOn("repair")
 	s.Continues = true

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // This file says what kafsck repair does beyond the repair of files, once the running cluster has answered.
@@ -28,7 +29,7 @@ func (x *InPlace) Refetches() (list []repair.Refetched) {
 		}
 	}
 	// The repair of other files is verified by a predicted start, which needs the metadata.
-	isOnlyWork := !slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool {
+	isOnlyWork := !slices.ContainsFunc(r.Planned.Plan.Actions, func(a plan.Action) bool {
 		return !slices.ContainsFunc(list, func(log repair.Refetched) bool { return log.Partition == a.Partition })
 	})
 	if files := j.MovableMetadata(); len(files) > 0 && isOnlyWork {
@@ -89,12 +90,12 @@ func (x *InPlace) WhyNotMove(newer *restorecall.Survey, logs []string) error {
 
 // isPlannedRefetch reports whether the plan of this run moves a log aside.
 func (r *facts) isPlannedRefetch(partition string) bool {
-	return r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Refetch && a.Partition == partition })
+	return r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a plan.Action) bool { return a.Kind == plan.Refetch && a.Partition == partition })
 }
 
 // hasMoved reports whether this run has moved a log aside.
 func (r *facts) hasMoved(partition string) bool {
-	isMove := func(a repair.Action) bool { return a.Kind == repair.Refetch && a.Partition == partition && a.Carried() }
+	isMove := func(a plan.Action) bool { return a.Kind == plan.Refetch && a.Partition == partition && a.Carried() }
 	return r.inPlace != nil && r.inPlace.Done != nil && slices.ContainsFunc(r.Planned.Plan.Actions, isMove)
 }
 

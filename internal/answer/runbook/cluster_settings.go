@@ -5,7 +5,8 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/throttle"
@@ -29,7 +30,7 @@ func uncleanSetting(p *restorecall.Partition) *bool {
 }
 
 // startFetching adds a start, and around it the settings for the logs that begin empty.
-func (r *runbook) startFetching(b incident.BrokerRef, start func()) {
+func (r *runbook) startFetching(b model.BrokerRef, start func()) {
 	r.withoutUncleanElections(starts.Names(r.judgement().Moved()), func() { r.startThrottled(b, start) })
 }
 
@@ -96,15 +97,15 @@ func (r *facts) throttleRelease() broker.Version {
 }
 
 // throttleCommands returns the commands for the throttle of a large refetch, and the size of that refetch.
-func (r *facts) throttleCommands(b incident.BrokerRef) (commands []throttle.Command, bytes int64) {
+func (r *facts) throttleCommands(b model.BrokerRef) (commands []throttle.Command, bytes int64) {
 	if !r.hasAnswer() {
 		return nil, 0
 	}
 	survey := r.Metadata.OneDisk.Survey
-	plan := &incident.CatchupPlan{Rates: incident.Rates{Throttle: throttleRate, LeaderThrottle: throttleRate}}
+	plan := &predict.CatchupPlan{Rates: predict.Rates{Throttle: throttleRate, LeaderThrottle: throttleRate}}
 	for _, log := range r.judgement().Moved() {
 		if size := survey.LeadersBytes(log.Name); size != nil {
-			var f incident.TimedCatchup
+			var f predict.TimedCatchup
 			f.Topic = log.Topic
 			f.Number = log.Number
 			f.Follower = b
@@ -121,7 +122,7 @@ func (r *facts) throttleCommands(b incident.BrokerRef) (commands []throttle.Comm
 }
 
 // startThrottled adds a start, and around it the throttle of a large refetch.
-func (r *runbook) startThrottled(b incident.BrokerRef, start func()) {
+func (r *runbook) startThrottled(b model.BrokerRef, start func()) {
 	commands, bytes := r.throttleCommands(b)
 	add := func(kind steps.Kind, title, text string, is func(throttle.Command) bool) {
 		var lines []string

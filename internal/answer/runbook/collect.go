@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
@@ -20,7 +20,7 @@ const maxSupplements = 2
 
 // collectTails ends the list with the one round of visits that fetches all that the bundles lack. The given brokers and
 // those that an extension needs come first. The others only add detail, so no later list waits for them.
-func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
+func (r *runbook) collectTails(holders []model.BrokerRef) (ends bool) {
 	if r.Attempts.HadNoEffect(attempts.Supplement) {
 		r.add(steps.Copy, "copy again", nil, "A broker no longer has the records that its bundle lists, perhaps because it has started. %s", r.newEvidence()).Task = new(task.Collect)
 		return r.runAgain()
@@ -32,10 +32,10 @@ func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
 			sources = append(sources, b)
 		}
 	}
-	for _, brokers := range [][]incident.BrokerRef{holders, r.visits(func(incident.Visit) bool { return true }), r.Case.VisitsForMarkers()} {
+	for _, brokers := range [][]model.BrokerRef{holders, r.visits(func(model.Visit) bool { return true }), r.Case.VisitsForMarkers()} {
 		for _, b := range r.Bundles {
 			listed := slices.ContainsFunc(sources, func(s verdict.BundledBroker) bool { return s.Name == b.Name })
-			if !listed && slices.ContainsFunc(brokers, func(h incident.BrokerRef) bool { return h.Name == b.Name }) {
+			if !listed && slices.ContainsFunc(brokers, func(h model.BrokerRef) bool { return h.Name == b.Name }) {
 				sources = append(sources, b)
 			}
 		}
@@ -99,8 +99,8 @@ func (r *runbook) runOnDetail() (ends bool) {
 
 // collectRecords ends the list with collectTails if an export needs records that the bundles lack. A folder keeps one
 // copy of each record of the holders anyway.
-func (r *runbook) collectRecords(holders []incident.BrokerRef) (ends bool) {
-	lacking := r.visits(func(v incident.Visit) bool {
+func (r *runbook) collectRecords(holders []model.BrokerRef) (ends bool) {
+	lacking := r.visits(func(v model.Visit) bool {
 		inDanger := v.Unkept && !r.Folder.isOnDisk() && slices.Contains(holders, v.Broker)
 		missed := v.Records && slices.Contains(r.Uncollected, v.Broker.Name)
 		return v.Lost || inDanger || missed

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -28,9 +28,9 @@ const otherwiseRecover = "Otherwise start no broker; run kafsck recover."
 const largeRefetch = 1 << 30
 
 // checkConditions adds a step for each condition of a broker's start or stop.
-func (r *runbook) checkConditions(b incident.BrokerRef, conditions ...decision.Condition) {
+func (r *runbook) checkConditions(b model.BrokerRef, conditions ...decision.Condition) {
 	for _, c := range r.untested(conditions) {
-		map[decision.ConditionKind]func(incident.BrokerRef, decision.Condition) *steps.Step{
+		map[decision.ConditionKind]func(model.BrokerRef, decision.Condition) *steps.Step{
 			decision.PartitionsLed: r.checkPartitionsLed,
 			decision.BrokersRun:    r.checkBrokersRun,
 			decision.VotersFollow:  r.checkVotersFollow,
@@ -73,7 +73,7 @@ func fewTopics(partitions []string) (topics []string) {
 	return topics
 }
 
-func (r *runbook) checkPartitionsLed(b incident.BrokerRef, c decision.Condition) *steps.Step {
+func (r *runbook) checkPartitionsLed(b model.BrokerRef, c decision.Condition) *steps.Step {
 	if c.Except == decision.OnlyOnDead {
 		return r.addCheck("check that the partitions have leaders", r.describe("--unavailable-partitions"),
 			"Continue only when this prints no partition that a running broker has, or Kafka may elect an empty broker.")
@@ -99,13 +99,13 @@ func voters(ids []int32) string {
 	return words.Plural(len(ids), "voter ", "voters ") + words.List(words.Each(ids)) + words.Plural(len(ids), " is", " are")
 }
 
-func (r *runbook) checkBrokersRun(b incident.BrokerRef, _ decision.Condition) *steps.Step {
+func (r *runbook) checkBrokersRun(b model.BrokerRef, _ decision.Condition) *steps.Step {
 	return r.addCheck("check that the other brokers run", kafkacmd.ListBrokers(),
 		"No controller quorum exists without %s, so only check that the other brokers run.", b.Label()).
 		GoOn("Go on if it lists each of them without an error. " + otherwiseRecover)
 }
 
-func (r *runbook) checkVotersFollow(_ incident.BrokerRef, c decision.Condition) *steps.Step {
+func (r *runbook) checkVotersFollow(_ model.BrokerRef, c decision.Condition) *steps.Step {
 	subject := words.If(len(c.Nodes) > 0, "This voter may have", "If the node is also a controller, it has")
 	others := words.If(len(c.Nodes) > 0, voters(c.Nodes), "all other voters are")
 	return r.addCheck("check the quorum", kafkacmd.DescribeQuorum(),
@@ -113,7 +113,7 @@ func (r *runbook) checkVotersFollow(_ incident.BrokerRef, c decision.Condition) 
 		GoOn("Go on only if it shows a Leader, and " + others + " listed with a Lag near 0.")
 }
 
-func (r *runbook) checkQuorumStands(b incident.BrokerRef, c decision.Condition) *steps.Step {
+func (r *runbook) checkQuorumStands(b model.BrokerRef, c decision.Condition) *steps.Step {
 	majority := (len(c.Nodes)+1)/2 + 1
 	return r.addCheck("check the quorum", kafkacmd.DescribeQuorum(),
 		"%s is also a voter, so check that the quorum survives its stop.", words.Capital(b.Label())).
@@ -121,12 +121,12 @@ func (r *runbook) checkQuorumStands(b incident.BrokerRef, c decision.Condition) 
 			" listed with a Lag near 0. Otherwise start the missing voters first.")
 }
 
-func (r *runbook) checkOthersInSync(incident.BrokerRef, decision.Condition) *steps.Step {
+func (r *runbook) checkOthersInSync(model.BrokerRef, decision.Condition) *steps.Step {
 	return r.addCheck("check that the others are in sync", r.describe("--under-replicated-partitions"),
 		"Check that the other brokers can take over.").GoOn("Go on only if each line has another broker in Isr.")
 }
 
-func (r *runbook) checkAnotherLeads(b incident.BrokerRef, c decision.Condition) *steps.Step {
+func (r *runbook) checkAnotherLeads(b model.BrokerRef, c decision.Condition) *steps.Step {
 	s := r.addCheck("check that another replica leads", r.describeLogs(c.Partitions), "Check who leads the partitions that are fetched again.")
 	s.GoOn(fmt.Sprintf("Go on only if it shows another broker as Leader of %s, and no %s in Isr%s.", partitionsToTest(c.Partitions), b.Name, words.When(c.OutsideELR, " or Elr")))
 	if r.Case.Seen.WithoutMetadata {
@@ -135,7 +135,7 @@ func (r *runbook) checkAnotherLeads(b incident.BrokerRef, c decision.Condition) 
 	return s
 }
 
-func (r *runbook) checkLastCopy(b incident.BrokerRef, c decision.Condition) *steps.Step {
+func (r *runbook) checkLastCopy(b model.BrokerRef, c decision.Condition) *steps.Step {
 	s := r.addCheck("check the last in-sync replicas", r.describeLogs(c.Partitions), "Check the partitions of which %s was the last in-sync replica.", b.Label())
 	s.GoOn(`Go on if it shows "Leader: none" or -1 for ` + partitionsToTest(c.Partitions) + ".")
 	if len(c.Nodes) > 0 {
@@ -157,7 +157,7 @@ func selecting(partitions []string) []string {
 	return nil
 }
 
-func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.Step {
+func (r *runbook) checkSpace(_ model.BrokerRef, c decision.Condition) *steps.Step {
 	copied := "the broker's log directory" + words.When(r.Metadata.OneDisk.Dirs > 1, words.Prefixed(" that was copied to ", c.LogDir))
 	free := "the free space that df shows for " + cmp.Or(r.Metadata.OneDisk.Own[c.LogDir], copied)
 	if bytes, isKnown := r.Metadata.OneDisk.Free[c.LogDir]; isKnown {
@@ -174,7 +174,7 @@ func (r *runbook) checkSpace(_ incident.BrokerRef, c decision.Condition) *steps.
 }
 
 // keepEnds adds kafsck prestart, whose exit code is always 0.
-func (r *runbook) keepEnds(b incident.BrokerRef, _ decision.Condition) *steps.Step {
+func (r *runbook) keepEnds(b model.BrokerRef, _ decision.Condition) *steps.Step {
 	return r.addPrestart(b, fmt.Sprintf("Go on if it prints %q.", AllKept))
 }
 
@@ -183,9 +183,9 @@ func (r *facts) explainOwnDirs() string {
 	return words.When(!r.Metadata.OneDisk.IsWhole(), "LOGDIR means all the broker's log directories, never copies.")
 }
 
-func (r *runbook) addPrestart(b incident.BrokerRef, afterwards ...string) *steps.Step {
+func (r *runbook) addPrestart(b model.BrokerRef, afterwards ...string) *steps.Step {
 	dirs := r.ownDirs()
-	s := r.add(steps.Keep, "keep the ends of the logs", []incident.BrokerRef{b}, "On %s, save the records that a start can truncate.", b.Label())
+	s := r.add(steps.Keep, "keep the ends of the logs", []model.BrokerRef{b}, "On %s, save the records that a start can truncate.", b.Label())
 	s.GoOn(strings.Join(afterwards, " "))
 	s.GoOn(r.explainOwnDirs())
 	s.Command = cmp.Or(r.Online.Kept.Command, OnPaths(dirs...)("prestart"))

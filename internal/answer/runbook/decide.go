@@ -3,14 +3,14 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/unnamed"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Question is what a verb adds to the state of its inputs.
@@ -41,7 +41,7 @@ type Groups struct {
 
 // Prediction has the predicted start of each broker.
 type Prediction struct {
-	Starts  []*incident.BrokerStart
+	Starts  []*model.BrokerStart
 	Effects verdict.StartEffects
 }
 
@@ -60,7 +60,7 @@ type Answer struct {
 }
 
 // NewState puts together the state of one piece of evidence, from the finished verdict on it.
-func NewState(c *verdict.Case, commands Commands, m verdict.Metadata, hotCopies []incident.HotCopy) State {
+func NewState(c *verdict.Case, commands Commands, m verdict.Metadata, hotCopies []model.HotCopy) State {
 	return State{Case: c, Commands: commands, Metadata: m, Wait: c.Advice.Wait.Given(hotCopies, len(m.Controllers) > 0), HotCopies: hotCopies}
 }
 
@@ -135,28 +135,28 @@ func forUnnamedLogs(s State) steps.List {
 
 // TrialPlan makes the plan that Decide would ask Commands.TryPlan for, for a caller that must not read logs at that time.
 // It returns nil if none is needed.
-func TrialPlan(s State) (plan *repair.Plan) {
+func TrialPlan(s State) (p *plan.Plan) {
 	try := s.TryPlan
 	if try == nil {
 		return nil
 	}
-	s.TryPlan = func(partitions []string) *repair.Plan {
-		plan = try(partitions)
-		return plan
+	s.TryPlan = func(partitions []string) *plan.Plan {
+		p = try(partitions)
+		return p
 	}
 	newFacts(s).judgement()
-	return plan
+	return p
 }
 
 // KeptStopped returns the nodes that must not be started yet: those that have to stay stopped, and those whose start follows
 // other steps. c names the nodes that have no id.
-func KeptStopped(list steps.List, c *verdict.Case) []incident.BrokerRef {
-	var nodes []incident.BrokerRef
+func KeptStopped(list steps.List, c *verdict.Case) []model.BrokerRef {
+	var nodes []model.BrokerRef
 	for _, d := range list.Decisions() {
 		waits := d.Answer == decision.StayStopped
 		switch {
 		case d.Node == nil && waits:
-			nodes = verdict.Union(nodes, lists.Without(c.Restart.Stopped, func(b incident.BrokerRef) bool { return b.Known })...)
+			nodes = verdict.Union(nodes, lists.Without(c.Restart.Stopped, func(b model.BrokerRef) bool { return b.Known })...)
 		case d.Node != nil && (waits || slices.Contains(list.Brokers(steps.KeepStopped), *d.Node)):
 			nodes = verdict.Union(nodes, verdict.BrokerRefs(*d.Node)...)
 		}

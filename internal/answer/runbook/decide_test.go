@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/steps"
@@ -21,7 +21,7 @@ func TestKeptStoppedFollowsTheDecisions(t *testing.T) {
 	warning := steps.Step{Kind: steps.KeepStopped, Brokers: []int32{1, 2}}
 	nameless := steps.Step{Kind: steps.KeepStopped, Decisions: []decision.Start{{Answer: decision.StayStopped}}}
 	c := new(verdict.Case)
-	c.Restart.Stopped = []incident.BrokerRef{{Name: "copy"}}
+	c.Restart.Stopped = []model.BrokerRef{{Name: "copy"}}
 	for name, x := range map[string]struct {
 		list steps.List
 		want string

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -121,7 +121,7 @@ func (r *runbook) freeSpace() (ends bool) {
 
 // Room says how space can be freed on a broker that a full disk has stopped.
 type Room struct {
-	Broker  incident.BrokerRef
+	Broker  model.BrokerRef
 	Release broker.Version
 	// Unneeded is the size of the files that the current settings would delete. Move prints a script that moves them.
 	Unneeded int64
@@ -151,14 +151,14 @@ type Limit struct {
 
 // ForFullBrokers returns the steps if full disks have stopped several brokers. Each needs its own settings to free space, and
 // their starts depend on each other, so the steps lead to the verdict, whose command is given.
-func ForFullBrokers(brokers []incident.BrokerRef, command string) (list steps.List) {
+func ForFullBrokers(brokers []model.BrokerRef, command string) (list steps.List) {
 	addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped: a start fails again, and retention frees nothing while they are down.", narrate.Brokers(brokers))
 	return append(list, Repeat("Get the steps that free space on each of them, and then start them.", command))
 }
 
 // ForFullDisk returns the steps that free space on a full disk and end with the verdict on the result.
 func ForFullDisk(room Room) (list steps.List) {
-	who := []incident.BrokerRef{room.Broker}
+	who := []model.BrokerRef{room.Broker}
 	move := func(command, what string) {
 		s := addTo(&list, steps.Manual, "move files away", who, "Move %s to OTHER_DISK, a directory on another disk. Keep them until no partition is under-replicated, and -stray directories even then.", what)
 		s.Command, s.OnBroker = command+" | sh", true

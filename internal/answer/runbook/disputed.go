@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -19,9 +19,9 @@ func isDisputed(x verdict.Refetch) bool { return x.IsDisputed }
 // saveDisputed adds the export of the disputed values, and reports whether one is due.
 func (r *runbook) saveDisputed(list []verdict.Refetch) bool {
 	saved := InAnyExport(r.Progress)
-	var holders []incident.BrokerRef
+	var holders []model.BrokerRef
 	for _, x := range list {
-		if slices.ContainsFunc(x.Disputed, func(values incident.RecordRange) bool { return saved.Lacks(&values) > 0 }) {
+		if slices.ContainsFunc(x.Disputed, func(values model.RecordRange) bool { return saved.Lacks(&values) > 0 }) {
 			holders = verdict.Union(holders, x.Broker)
 		}
 	}

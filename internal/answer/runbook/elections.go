@@ -9,7 +9,8 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -35,9 +36,9 @@ type Elections struct {
 	// Epochs is set if regenerated epoch files change who can lead or where followers truncate.
 	Epochs bool
 	// Failing are the brokers whose predicted start fails.
-	Failing []*incident.BrokerStart
+	Failing []*model.BrokerStart
 
-	plans   incident.Plans
+	plans   predict.Plans
 	prefer  []preferredElection
 	release broker.Version
 	// leaders has the new leader of each partition that gets one.
@@ -45,24 +46,24 @@ type Elections struct {
 	// dropsAnyway is set if even the best leader of a partition without one lacks records, which must be saved first.
 	dropsAnyway bool
 	// unknown lists the partitions whose ISR is not in any input, keyed by their best leader.
-	unknown map[incident.BrokerRef][]incident.ElectedPartition
+	unknown map[model.BrokerRef][]predict.ElectedPartition
 	files   map[string]string
 }
 
 // Add adds a partition that has a prediction. matters is false if every leader is as good as any other.
-func (e *Elections) Add(x *incident.Partition, matters bool) {
+func (e *Elections) Add(x *model.Partition, matters bool) {
 	l := x.Leadership
 	if e.leaders == nil {
-		e.release, e.leaders, e.unknown = l.Version, map[string]int32{}, map[incident.BrokerRef][]incident.ElectedPartition{}
+		e.release, e.leaders, e.unknown = l.Version, map[string]int32{}, map[model.BrokerRef][]predict.ElectedPartition{}
 	}
 	e.plans.Add(x)
 	best, kind := l.Recommended(), l.Election()
-	if l.Known && kind == incident.Preferred && !l.LeaderAbsent() {
+	if l.Known && kind == model.Preferred && !l.LeaderAbsent() {
 		e.prefer = append(e.prefer, preferredOf(x))
 	}
 	keepsLeader := !matters && l.Leader >= 0
-	needsNoElection := kind == "" || kind == incident.NoElection || l.Extend
-	hasUncleanCandidate := kind == incident.Unclean && l.Best < len(l.Candidates)
+	needsNoElection := kind == "" || kind == model.NoElection || l.Extend
+	hasUncleanCandidate := kind == model.Unclean && l.Best < len(l.Candidates)
 	switch {
 	case keepsLeader, needsNoElection:
 	case l.Known && best.Copy.Broker.Known:
@@ -70,13 +71,13 @@ func (e *Elections) Add(x *incident.Partition, matters bool) {
 		e.leaders[x.Name] = best.Copy.Broker.ID
 		e.dropsAnyway = e.dropsAnyway || (l.Leader < 0 && best.LostAll() > 0)
 	case !l.Known && matters && hasUncleanCandidate:
-		e.unknown[best.Copy.Broker] = append(e.unknown[best.Copy.Broker], incident.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number})
+		e.unknown[best.Copy.Broker] = append(e.unknown[best.Copy.Broker], predict.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number})
 	}
 }
 
 // Needed reports whether any election is advised.
 func (e *Elections) Needed() bool {
-	return len(e.unknown) > 0 || e.dropsAnyway || slices.ContainsFunc(e.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
+	return len(e.unknown) > 0 || e.dropsAnyway || slices.ContainsFunc(e.plans, func(p *predict.ElectionPlan) bool { return p.Course().Needed() })
 }
 
 // Stops returns the running brokers that the elections have to stop.
@@ -113,7 +114,7 @@ func (r *runbook) electBest() (ends bool) {
 	e := r.Elections
 	e.files = map[string]string{}
 	if len(e.Failing) > 0 {
-		r.add(steps.Manual, "repair the start", []incident.BrokerRef{e.Failing[0].Broker}, "Broker %s would not start: %s. Correct that first.", e.Failing[0].Broker.Name, verdict.StartFault(e.Failing[0]))
+		r.add(steps.Manual, "repair the start", []model.BrokerRef{e.Failing[0].Broker}, "Broker %s would not start: %s. Correct that first.", e.Failing[0].Broker.Name, verdict.StartFault(e.Failing[0]))
 		return r.runAgain()
 	}
 	if r.collectRecords(verdict.Union(e.Dropped.Holders, slices.Concat(r.restart.Unsaved, r.conflictHolders())...)) {
@@ -130,20 +131,20 @@ func (r *runbook) electBest() (ends bool) {
 		}
 	}
 	if e.dropsAnyway && !r.list.Has(steps.Save) {
-		r.saveDropped(new(incident.Course))
+		r.saveDropped(new(predict.Course))
 	}
 	for _, b := range verdict.Union(nil, slices.Collect(maps.Keys(e.unknown))...) {
 		r.electWithoutMetadata(b, e.unknown[b])
 	}
 	started := r.list.Brokers(steps.Start)
-	if rest := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(started, b.ID) }); len(rest) > 0 {
+	if rest := slices.DeleteFunc(slices.Clone(r.toStart), func(b model.BrokerRef) bool { return slices.Contains(started, b.ID) }); len(rest) > 0 {
 		r.addStart(rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
 	}
 	return false
 }
 
 // followCourse adds the settings, stops, starts and elections of one cluster.
-func (r *runbook) followCourse(c *incident.Course) {
+func (r *runbook) followCourse(c *predict.Course) {
 	e := r.Elections
 	var own, inherited []string
 	for _, u := range c.Unset {
@@ -212,7 +213,7 @@ func lines(names []string) string {
 }
 
 // stopFor says which brokers must be down, and how to keep the controller quorum meanwhile.
-func (r *runbook) stopFor(c *incident.Course) {
+func (r *runbook) stopFor(c *predict.Course) {
 	if stop := verdict.BrokerRefs(c.Stop...); len(stop) > 0 {
 		r.add(steps.Stop, "stop "+narrate.Brokers(stop), stop, "Stop %s. This affects all %s partitions, but an unclean election works only on a partition without a leader.",
 			narrate.Brokers(stop), words.Plural(len(stop), "its", "their"))
@@ -228,11 +229,11 @@ func (r *runbook) stopFor(c *incident.Course) {
 
 // heldVoters returns the controllers that are still down when the first election is due. The metadata do not show all of
 // them if the quorum went down at once.
-func (r *runbook) heldVoters(c *incident.Course) []incident.BrokerRef {
+func (r *runbook) heldVoters(c *predict.Course) []model.BrokerRef {
 	held := verdict.BrokerRefs(c.HeldVoters...)
-	started := c.Starts[:slices.IndexFunc(c.Starts, incident.BrokerElections.Elects)+1]
+	started := c.Starts[:slices.IndexFunc(c.Starts, predict.BrokerElections.Elects)+1]
 	for _, b := range r.toStart {
-		isUp := slices.ContainsFunc(started, func(s incident.BrokerElections) bool { return s.Broker == b.ID })
+		isUp := slices.ContainsFunc(started, func(s predict.BrokerElections) bool { return s.Broker == b.ID })
 		canVote := slices.Contains(c.Voters, b.ID) && !r.isDead(b.ID)
 		if len(started) > 0 && !isUp && canVote {
 			held = verdict.Union(held, b)
@@ -242,7 +243,7 @@ func (r *runbook) heldVoters(c *incident.Course) []incident.BrokerRef {
 }
 
 // saveDropped adds a step that exports the records that the new leaders lack, before a start truncates them.
-func (r *runbook) saveDropped(c *incident.Course) {
+func (r *runbook) saveDropped(c *predict.Course) {
 	e := r.Elections
 	if e.Dropped.Partitions+len(c.Stop)+len(c.Conflicts)+len(r.restart.Unsaved) == 0 {
 		return
@@ -270,7 +271,7 @@ func (r *runbook) saveDropped(c *incident.Course) {
 }
 
 // startAndElect adds the steps that start brokers and wait for the elections that depend on the last of those brokers.
-func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerElections) {
+func (r *runbook) startAndElect(brokers []model.BrokerRef, x predict.BrokerElections) {
 	e, text := r.Elections, ""
 	if len(x.Resumed) > 0 {
 		text += " All in-sync replicas of " + namesOf(x.Resumed) + " had crashed, so the controller now elects the last known leader."
@@ -289,8 +290,8 @@ func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerE
 }
 
 // electWithoutMetadata makes a broker the leader of partitions whose ISR is not known.
-func (r *runbook) electWithoutMetadata(b incident.BrokerRef, partitions []incident.ElectedPartition) {
-	v, who := r.Elections.release, []incident.BrokerRef{b}
+func (r *runbook) electWithoutMetadata(b model.BrokerRef, partitions []predict.ElectedPartition) {
+	v, who := r.Elections.release, []model.BrokerRef{b}
 	r.list = append(r.list, Inspect(fmt.Sprintf("Check the current leaders. The best one for %s is broker %s. Where it already leads, skip its steps.", namesOf(partitions), b.Name), describeCommand(partitions, v)))
 	r.add(steps.Copy, "keep copies", nil, "Keep a copy of the log directories of the other replicas. The last steps truncate records that may exist only there.")
 	if kafkacmd.ElectionTool.In(v) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
@@ -24,10 +24,10 @@ func ForEmptyDisk(c Commands, disk starts.EmptyDisk, isFormatted bool) steps.Lis
 	s.Folder = folderInMemory(&c)
 	s.Metadata.OneDisk.IsEmpty = true
 	r := &runbook{facts: &facts{State: s, restart: &verdict.Restart{ClusterFacts: verdict.ClusterFacts{Release: broker.Latest}}, judged: starts.JudgeEmptyDisk(disk)}}
-	var node incident.BrokerRef
+	var node model.BrokerRef
 	if s := r.judged.Survey(); s != nil && s.Broker != restorecall.AnyStopped {
 		node = verdict.BrokerRefs(s.Broker)[0]
-		r.toStart = []incident.BrokerRef{node}
+		r.toStart = []model.BrokerRef{node}
 	}
 	if r.take(starts.OneDisk, r.toStart...) {
 		r.startEmpty(node, isFormatted)
@@ -38,14 +38,14 @@ func ForEmptyDisk(c Commands, disk starts.EmptyDisk, isFormatted bool) steps.Lis
 }
 
 // fromOtherNodes is the way on if the empty broker has lost something that the other nodes have to make up for.
-func fromOtherNodes(node incident.BrokerRef, why string) steps.Alternative {
+func fromOtherNodes(node model.BrokerRef, why string) steps.Alternative {
 	return steps.Alternative{Text: why + words.If(node.Known, " Run", " Put its id in place of ID, and run") + " this on bundles of the other nodes:",
 		Command: OnPaths(newCopies)("", "--dead", cmp.Or(node.Name, "ID"))}
 }
 
 const emptyLeads = "the empty broker can lead, and empty the other replicas."
 
-func (r *runbook) holdEmpty(node incident.BrokerRef) {
+func (r *runbook) holdEmpty(node model.BrokerRef) {
 	if !r.holdForCluster() {
 		way := fromOtherNodes(node, "The quorum knows this voter by its old disk, so it has to be replaced.")
 		r.add(steps.Inspect, "replace the voter", nil, "%s", way.Text).Command = way.Command
@@ -62,7 +62,7 @@ func (r *runbook) holdEmpty(node incident.BrokerRef) {
 	}
 }
 
-func (r *runbook) startEmpty(node incident.BrokerRef, isFormatted bool) {
+func (r *runbook) startEmpty(node model.BrokerRef, isFormatted bool) {
 	survey := r.judgement().Survey()
 	r.checkConditions(node, r.judgement().StartConditions()...)
 	for s := range lists.Pointers(r.list) {
@@ -97,7 +97,7 @@ func (r *runbook) startEmpty(node incident.BrokerRef, isFormatted bool) {
 	first.Lead = words.Prefixed(caution, first.Lead)
 }
 
-func lostWithDisk(partitions []string, node incident.BrokerRef) string {
+func lostWithDisk(partitions []string, node model.BrokerRef) string {
 	if len(partitions) == 0 {
 		return ""
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
@@ -45,7 +45,7 @@ func (r *runbook) settleEmptyDisks() (ends bool) {
 }
 
 // onlyOnDisk returns the sentence on the records that no other broker has, or "".
-func onlyOnDisk(d *incident.EmptyDisk) string {
+func onlyOnDisk(d *model.EmptyDisk) string {
 	switch {
 	case len(d.OnlyCopies) > 0:
 		return "The old disk held the only copy of " + words.Few(d.OnlyCopies, examples) + ". Without it, those records are lost. "
@@ -56,7 +56,7 @@ func onlyOnDisk(d *incident.EmptyDisk) string {
 }
 
 // startingLast returns the brokers that must not be elected, and those with a new disk unless the others need their votes.
-func (r *runbook) startingLast() []incident.BrokerRef {
+func (r *runbook) startingLast() []model.BrokerRef {
 	_, later, _ := r.restart.StartOrder()
 	all := verdict.Union(later, r.withNewDisk(r.toStart)...)
 	if r.restart.HasQuorumWithout(func(id int32) bool { return slices.Contains(ids(all), id) }) {
@@ -66,9 +66,9 @@ func (r *runbook) startingLast() []incident.BrokerRef {
 }
 
 // formatNewDisks adds the steps that prepare the new disks of some brokers, and returns those disks.
-func (r *runbook) formatNewDisks(brokers []incident.BrokerRef) []incident.EmptyDisk {
+func (r *runbook) formatNewDisks(brokers []model.BrokerRef) []model.EmptyDisk {
 	q := &r.Metadata.Quorum
-	disks := lists.Filter(r.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.IsNew && slices.Contains(ids(brokers), d.Broker) })
+	disks := lists.Filter(r.Metadata.EmptyDisks, func(d model.EmptyDisk) bool { return d.IsNew && slices.Contains(ids(brokers), d.Broker) })
 	for _, d := range disks {
 		node := verdict.BrokerRefs(d.Broker)
 		// A stopped leader can differ by records that were never committed.
@@ -97,7 +97,7 @@ func (r *runbook) formatNewDisks(brokers []incident.BrokerRef) []incident.EmptyD
 
 // removeLostAndFound adds the step for the folder that a new ext4 file system has. The command succeeds if there is none,
 // and rmdir refuses one in which a check of the file system has put files.
-func (r *runbook) removeLostAndFound(node []incident.BrokerRef, dirs ...string) {
+func (r *runbook) removeLostAndFound(node []model.BrokerRef, dirs ...string) {
 	s := r.add(steps.Format, "remove lost+found", node, "Remove the empty folder lost+found if the new disk has one, because Kafka does not start with it.")
 	isRelative := func(dir string) bool { return !path.IsAbs(dir) } // such a name is that of a copy
 	if len(dirs) == 0 || slices.ContainsFunc(dirs, isRelative) {
@@ -109,7 +109,7 @@ func (r *runbook) removeLostAndFound(node []incident.BrokerRef, dirs ...string) 
 }
 
 // startOnDisks is addStart, with the steps around it that the new disks of those brokers need.
-func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitStart, format string, args ...any) {
+func (r *runbook) startOnDisks(brokers []model.BrokerRef, goal *task.AwaitStart, format string, args ...any) {
 	first := len(r.list)
 	disks := r.formatNewDisks(brokers)
 	r.addStart(brokers, format, args...)
@@ -118,7 +118,7 @@ func (r *runbook) startOnDisks(brokers []incident.BrokerRef, goal *task.AwaitSta
 }
 
 // replaceVoters adds the steps after the start of the dynamic voters that have lost their metadata log.
-func (r *runbook) replaceVoters(disks []incident.EmptyDisk) {
+func (r *runbook) replaceVoters(disks []model.EmptyDisk) {
 	for _, d := range disks {
 		if node := verdict.BrokerRefs(d.Broker); d.VoterDirectory != "" {
 			r.add(steps.Manual, "replace the voter", nil, "Remove the voter that %s was on its old disk.", r.nodes(node)).

@@ -3,7 +3,7 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/assemble"
 )
 
 // maxBrokerSteps is the largest number of brokers that each get a step of their own for the same command.
@@ -112,7 +112,7 @@ func (r *runbook) stopsAllBesideDead() bool {
 
 // addDisks asks for the disks of the given nodes. The step has no command, because a reader who pasted one with
 // --dead would give up a disk that may be intact.
-func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
+func (r *runbook) addDisks(disks []model.BrokerRef, why string) {
 	n := len(disks)
 	who := r.nodes(disks)
 	if unnamed := r.Wait.Unidentified; len(unnamed) > 0 {
@@ -244,7 +244,7 @@ func (r *runbook) awaitRepairedInputs() (ends bool) {
 
 // onBrokers adds a step for each broker. If there are many brokers, it adds one step with placeholders instead.
 func (r *runbook) onBrokers(kind steps.Kind, title string, brokers []verdict.BundledBroker, text string, command func(verdict.BundledBroker) []string) {
-	var all []incident.BrokerRef
+	var all []model.BrokerRef
 	for i, b := range brokers {
 		all = verdict.Union(all, verdict.BrokerNamed(b.Name)...)
 		if len(brokers) <= maxBrokerSteps {
@@ -310,7 +310,7 @@ func AfterCollect(needsZooKeeper, supplement bool) (list steps.List) {
 
 // BeforePlan returns the steps that collect the batches that a plan needs and the bundles lack. again is the command
 // that retries the planning, and flags are its own.
-func BeforePlan(need *repair.NeedDetail, again string, flags ...string) (list steps.List) {
+func BeforePlan(need *assemble.NeedDetail, again string, flags ...string) (list steps.List) {
 	fetch := &task.Supplement{Ranges: map[int32][]task.Range{}}
 	for _, c := range need.Collections {
 		s := addTo(&list, steps.AddInput, moreTitle, verdict.BrokerRefs(c.Node...), "On the node of %s, make the folder that --out names, and collect what the plan needs. Put the new bundle beside that one.", c.Bundle)

@@ -3,12 +3,12 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // facts answers what a state alone shows. Its methods change nothing, and cannot see the steps so far, so their results do not
@@ -66,7 +66,7 @@ func (r *facts) obstacles() starts.Obstacles { return r.judgement().Obstacles }
 func (r *facts) decide(ids []int32, route starts.Route, conditions []decision.Condition) (list []decision.Start) {
 	nodes := verdict.BrokerRefs(ids...)
 	if len(nodes) == 0 {
-		nodes = []incident.BrokerRef{{}}
+		nodes = []model.BrokerRef{{}}
 	}
 	for _, node := range nodes {
 		list = append(list, r.judgement().Decide(node, route, conditions))
@@ -90,7 +90,7 @@ func (r *facts) orderMatters() bool {
 func (r *facts) forcesElections() bool { return r.restart.NeedsUnclean }
 
 // quorumPlan returns the last applied plan that has restored the quorum, or nil. It prefers one that names the voters.
-func (r *facts) quorumPlan() (last *repair.Plan) {
+func (r *facts) quorumPlan() (last *plan.Plan) {
 	for _, p := range r.Applied {
 		if q := p.Plan.Quorum; q != nil && (last == nil || q.Voters() != nil) {
 			last = p.Plan
@@ -100,18 +100,18 @@ func (r *facts) quorumPlan() (last *repair.Plan) {
 }
 
 // isRetired reports whether other controllers have taken the place of a dead one.
-func (r *facts) isRetired(b incident.BrokerRef) bool {
+func (r *facts) isRetired(b model.BrokerRef) bool {
 	q := &r.Metadata.Quorum
 	p := r.quorumPlan()
-	hasNewVoter := p != nil && slices.ContainsFunc(p.Roots, func(root repair.Root) bool { return root.New })
+	hasNewVoter := p != nil && slices.ContainsFunc(p.Roots, func(root plan.Root) bool { return root.New })
 	hasSuccessors := len(q.Voters) >= enoughVoters || hasNewVoter
 	return hasSuccessors && slices.Contains(q.Removed, b.ID) && slices.Contains(r.Metadata.AbsentControllers, b)
 }
 
 // withNewDisk returns those of some brokers that have a new disk.
-func (r *facts) withNewDisk(brokers []incident.BrokerRef) []incident.BrokerRef {
-	return lists.Filter(brokers, func(b incident.BrokerRef) bool {
-		return slices.ContainsFunc(r.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.IsNew && d.Broker == b.ID })
+func (r *facts) withNewDisk(brokers []model.BrokerRef) []model.BrokerRef {
+	return lists.Filter(brokers, func(b model.BrokerRef) bool {
+		return slices.ContainsFunc(r.Metadata.EmptyDisks, func(d model.EmptyDisk) bool { return d.IsNew && d.Broker == b.ID })
 	})
 }
 
@@ -121,7 +121,7 @@ func (r *facts) electsBest() bool {
 }
 
 // conflictHolders returns the brokers that lose records because another broker has to start before them.
-func (r *facts) conflictHolders() (brokers []incident.BrokerRef) {
+func (r *facts) conflictHolders() (brokers []model.BrokerRef) {
 	for _, p := range r.Elections.plans {
 		for _, x := range p.Course().Conflicts {
 			brokers = verdict.Union(brokers, verdict.BrokerRefs(x.Wanted)...)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
@@ -74,9 +74,9 @@ func (r *facts) hasPlainDirectories() bool {
 }
 
 // needsWayBack reports whether the one broker among the inputs gets the steps to its start. Otherwise the run is an analysis.
-func (r *facts) needsWayBack(b incident.BrokerRef) bool {
+func (r *facts) needsWayBack(b model.BrokerRef) bool {
 	if r.Metadata.OnlyNode { // the backup of a repair keeps every byte, and no other copy exists
-		isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != incident.FindsIntact })
+		isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != model.FindsIntact })
 		isPlain := r.hasPlainDirectoriesOf(b) && !r.FolderExists && r.Case.Closing == nil
 		isIdle := !r.Nodes.IsProvedRunning(b) && !r.Planned.hasWork()
 		isSimple := isPlain && (r.obstacles().Has(decision.Repair) || !r.mayLackMarker()) // only the closing check finds such a transaction
@@ -123,12 +123,12 @@ func (r *facts) hasRejoined() bool {
 	return last.Intact > 0 && last.Truncated == 0
 }
 
-func (r *facts) isRunning(b incident.BrokerRef) bool {
+func (r *facts) isRunning(b model.BrokerRef) bool {
 	return r.Nodes.IsProvedRunning(b) || r.Nodes.HasProcess(b)
 }
 
 // hasPlainDirectoriesOf is hasPlainDirectories, but allows the statement that this broker is down.
-func (r *facts) hasPlainDirectoriesOf(b incident.BrokerRef) bool {
+func (r *facts) hasPlainDirectoriesOf(b model.BrokerRef) bool {
 	other := *r
 	other.Down = lists.Without(r.Down, b.Is)
 	return other.hasPlainDirectories()
@@ -173,7 +173,7 @@ func (r *facts) lostFound() []unnamed.Folder {
 	}
 	short := map[string][]string{}
 	for _, l := range r.restart.OwnLogs {
-		if l.AtStart != incident.FindsIntact {
+		if l.AtStart != model.FindsIntact {
 			lists.AppendAt(short, l.Broker.Name, l.Name)
 		}
 	}

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // This file has the facts on the records that have to be kept or exported.
@@ -18,15 +18,15 @@ import (
 // leaderLacksUnkept reports whether a leader lacks records that only a disk, a .deleted file or a bundle's node still has.
 // A reported loss can only bring the keeping forward. What has to be kept does not depend on it.
 func (r *facts) leaderLacksUnkept() bool {
-	return slices.ContainsFunc(r.unkept(), func(x incident.RecordRange) bool {
-		return x.Abandoned || slices.ContainsFunc(r.restart.ToSave, func(lost incident.RecordRange) bool {
+	return slices.ContainsFunc(r.unkept(), func(x model.RecordRange) bool {
+		return x.Abandoned || slices.ContainsFunc(r.restart.ToSave, func(lost model.RecordRange) bool {
 			return lost.Partition == x.Partition && lost.From < x.To && x.From < lost.To
 		})
 	})
 }
 
 // unkept returns the records that some replica lacks, and that no bundle, no export and no copy in the folder has.
-func (r *facts) unkept() (list []incident.RecordRange) {
+func (r *facts) unkept() (list []model.RecordRange) {
 	safe := verdict.Saved{}
 	for _, x := range r.Exports {
 		safe.Merge(x.Records)
@@ -43,13 +43,13 @@ func (r *facts) unkept() (list []incident.RecordRange) {
 }
 
 // isWaived reports whether the operator has chosen not to keep a range.
-func (r *facts) isWaived(x *incident.RecordRange) bool {
+func (r *facts) isWaived(x *model.RecordRange) bool {
 	return r.Folder.KeepLimit >= 0 && x.Bytes > r.Folder.KeepLimit
 }
 
 // unsaved returns the brokers that hold lost records which no export has and no repair restores, and the number of those
 // records.
-func (r *facts) unsaved() (holders []incident.BrokerRef, records int64) {
+func (r *facts) unsaved() (holders []model.BrokerRef, records int64) {
 	for _, x := range r.unsavedRanges() {
 		holders = verdict.Union(holders, x.Holders...)
 		records += x.Records
@@ -58,7 +58,7 @@ func (r *facts) unsaved() (holders []incident.BrokerRef, records int64) {
 }
 
 // unsavedRanges returns those records. Each range counts only the ones that no export has.
-func (r *facts) unsavedRanges() (list []incident.RecordRange) {
+func (r *facts) unsavedRanges() (list []model.RecordRange) {
 	saved := r.exported()
 	written := r.written()
 	futile := r.futileExports()
@@ -78,14 +78,14 @@ func (r *facts) unsavedRanges() (list []incident.RecordRange) {
 }
 
 // unsavedCommits returns the first offsets of the transactions that a plan has proved to be committed, but has left open.
-func (r *facts) unsavedCommits(saved verdict.Saved) (list []incident.RecordRange) {
+func (r *facts) unsavedCommits(saved verdict.Saved) (list []model.RecordRange) {
 	for _, t := range OpenTransactions(r.Applied) {
-		first := incident.RecordRange{Partition: fmt.Sprint(t.Topic, "-", t.Partition), From: t.First, To: t.First + 1}
+		first := model.RecordRange{Partition: fmt.Sprint(t.Topic, "-", t.Partition), From: t.First, To: t.First + 1}
 		lacking := true
 		for first.TopicID = range saved[first.Partition] {
 			lacking = lacking && saved.Lacks(&first) > 0
 		}
-		if lacking && r.check() == nil && hasCommitted([]repair.CrashTxn{t}) {
+		if lacking && r.check() == nil && hasCommitted([]plan.CrashTxn{t}) {
 			first.Records = max(t.Records, 1)
 			first.Holders = r.restart.Stopped // also if they have been started since
 			list = append(list, first)
@@ -140,7 +140,7 @@ func (r *facts) isOnlyDescription(x verdict.Export) bool {
 }
 
 // isExportable reports whether the closing check has found those records in some evidence, from which the export reads them.
-func (r *facts) isExportable(x *incident.RecordRange) bool {
+func (r *facts) isExportable(x *model.RecordRange) bool {
 	return r.check() != nil && slices.ContainsFunc(r.check().Unsaved, func(g closing.Gap) bool {
 		isSameLog := g.Partition.Name == x.Partition && g.Partition.TopicID == x.TopicID
 		covers := g.From <= x.From && x.To <= g.To
@@ -157,7 +157,7 @@ func (r *facts) uncollectedRanges() []closing.Uncollected {
 }
 
 func (r *facts) deletedByUsers() []verdict.TopicRemains {
-	return slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+	return slices.DeleteFunc(r.Case.Remains.Topics(model.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
 }
 
 // notExported leaves out the topics that an export has, or that the operator has given up. The closing check decides about the others, once it has run.
@@ -171,39 +171,39 @@ func (r *facts) notExported(topics []verdict.TopicRemains) []verdict.TopicRemain
 // deletedWhileDown reports whether a topic was deleted, and a broker is down whose disk is not among the inputs. That
 // disk may be dead, and the topic must then not be created on it again.
 func (r *facts) deletedWhileDown() bool {
-	isAbsent := func(b incident.BrokerRef) bool { return b.Known && slices.Contains(r.Case.Seen.Absent, b.ID) }
+	isAbsent := func(b model.BrokerRef) bool { return b.Known && slices.Contains(r.Case.Seen.Absent, b.ID) }
 	return slices.ContainsFunc(r.Nodes.Stopped(), isAbsent) && len(r.deletedByUsers()) > 0
 }
 
 func (r *facts) exportHadNoEffect() bool { return r.Attempts.HadNoEffect(ExportAttempt(r.Exports)) }
 
 // isGivenUp reports whether the operator has given up lost records that no export can read.
-func (r *facts) isGivenUp(x incident.RecordRange) bool {
+func (r *facts) isGivenUp(x model.RecordRange) bool {
 	return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) && r.exportHadNoEffect()
 }
 
 // worthStopping leaves out the brokers whose stops have had no effect.
-func (r *facts) worthStopping(brokers []incident.BrokerRef) []incident.BrokerRef {
-	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Attempts.HadNoEffect(stopOf(b)) })
+func (r *facts) worthStopping(brokers []model.BrokerRef) []model.BrokerRef {
+	return lists.Without(brokers, func(b model.BrokerRef) bool { return r.Attempts.HadNoEffect(stopOf(b)) })
 }
 
 // wasRefused reports whether a broker has been stopped for a plan that then had no repair for it.
-func (r *facts) wasRefused(b incident.BrokerRef) bool {
+func (r *facts) wasRefused(b model.BrokerRef) bool {
 	return r.Attempts.HadNoEffect(attempts.RefusedRepair(b.ID))
 }
 
 // worthRepairing is worthStopping for the brokers with damaged files.
-func (r *facts) worthRepairing(brokers []incident.BrokerRef) []incident.BrokerRef {
+func (r *facts) worthRepairing(brokers []model.BrokerRef) []model.BrokerRef {
 	return lists.Without(r.worthStopping(brokers), r.wasRefused)
 }
 
 // mayHaveDropped returns the missing brokers whose replicas may have records that a repair would drop.
-func (r *facts) mayHaveDropped() (brokers []incident.BrokerRef) {
+func (r *facts) mayHaveDropped() (brokers []model.BrokerRef) {
 	partitions := r.restart.Unmended
 	if r.Planned != nil {
 		partitions = nil
 		for _, a := range r.Planned.Plan.Actions {
-			if slices.ContainsFunc(a.Loses, func(l repair.PlanLoss) bool { return len(l.HeldBy) == 0 }) {
+			if slices.ContainsFunc(a.Loses, func(l plan.PlanLoss) bool { return len(l.HeldBy) == 0 }) {
 				partitions = append(partitions, a.Partition)
 			}
 		}
@@ -219,5 +219,5 @@ func (r *facts) repairMayDrop() bool {
 	if r.Planned == nil {
 		return r.restart.Plan.Damaged || len(r.restart.Forked) > 0
 	}
-	return slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return len(a.Loses) > 0 || a.Committed != nil })
+	return slices.ContainsFunc(r.Planned.Plan.Actions, func(a plan.Action) bool { return len(a.Loses) > 0 || a.Committed != nil })
 }

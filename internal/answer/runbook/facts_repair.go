@@ -3,13 +3,13 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // This file has the facts on the evidence, and on the plans and repairs.
@@ -53,21 +53,21 @@ func (r *facts) planIsOptional() bool {
 
 // mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
 // than its leader has had no reason to stop, unless the operator has come as far as a plan.
-func (r *facts) mayServe(b incident.BrokerRef) bool {
+func (r *facts) mayServe(b model.BrokerRef) bool {
 	hasOnlyForked := r.Planned == nil && slices.Contains(r.restart.Forked, b) && !r.Nodes.IsStopped(b)
 	return r.Nodes.SeemsToServe(b) || r.Nodes.HasProcess(b) || hasOnlyForked
 }
 
-func (r *facts) damagedAndRunning() []incident.BrokerRef {
-	return lists.Without(r.restart.Damaged, func(b incident.BrokerRef) bool { return !r.mayServe(b) })
+func (r *facts) damagedAndRunning() []model.BrokerRef {
+	return lists.Without(r.restart.Damaged, func(b model.BrokerRef) bool { return !r.mayServe(b) })
 }
 
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
-func (r *facts) repaired() []incident.BrokerRef {
+func (r *facts) repaired() []model.BrokerRef {
 	brokers := r.restart.Damaged
 	if r.Planned.hasWork() && !r.needsExtension() {
 		spared := r.spared()
-		brokers = slices.DeleteFunc(changedBy(r.Planned.Plan), func(b incident.BrokerRef) bool { return slices.Contains(spared, b) })
+		brokers = slices.DeleteFunc(changedBy(r.Planned.Plan), func(b model.BrokerRef) bool { return slices.Contains(spared, b) })
 	} else if r.Planned != nil {
 		brokers = nil
 	}
@@ -76,16 +76,16 @@ func (r *facts) repaired() []incident.BrokerRef {
 
 // spared returns the brokers that the steps leave running although the plan has actions on them. The plan was made for
 // the damage on other brokers, and an action that needs confirmation is no reason for a further outage.
-func (r *facts) spared() []incident.BrokerRef {
+func (r *facts) spared() []model.BrokerRef {
 	p := r.Planned
 	isForDamage := len(r.restart.Damaged) > 0 && len(p.Flags) == 0
 	needsEveryBroker := p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil
 	if !isForDamage || needsEveryBroker {
 		return nil
 	}
-	needed := slices.Concat(r.Nodes.Stopped(), r.restart.Damaged, brokersOf(p.Plan, (*repair.Action).Carried))
+	needed := slices.Concat(r.Nodes.Stopped(), r.restart.Damaged, brokersOf(p.Plan, (*plan.Action).Carried))
 	changed := changedBy(p.Plan)
-	spared := lists.Without(changed, func(b incident.BrokerRef) bool { return slices.Contains(needed, b) })
+	spared := lists.Without(changed, func(b model.BrokerRef) bool { return slices.Contains(needed, b) })
 	if len(spared) == len(changed) {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (r *facts) spared() []incident.BrokerRef {
 }
 
 // copiesFromLocked reports whether a plan takes bytes from the directory of a running broker, which apply refuses.
-func (r *facts) copiesFromLocked(p *repair.Plan) bool {
+func (r *facts) copiesFromLocked(p *plan.Plan) bool {
 	for i := range p.Actions {
 		for _, e := range p.Actions[i].Edits {
 			for _, piece := range e.Pieces {
@@ -115,7 +115,7 @@ func (r *facts) afterOutage() bool {
 
 // firstExtension returns what the first plan after a crash has found, or nil. Only that plan has seen the logs as the
 // crash left them.
-func (r *facts) firstExtension() *repair.AfterCrash {
+func (r *facts) firstExtension() *plan.AfterCrash {
 	for _, p := range r.plans() {
 		if p.Plan.AfterCrash != nil {
 			return p.Plan.AfterCrash
@@ -125,7 +125,7 @@ func (r *facts) firstExtension() *repair.AfterCrash {
 }
 
 // rebuilt returns the applied plan that has rebuilt the metadata, or nil.
-func (r *facts) rebuilt() *repair.Plan {
+func (r *facts) rebuilt() *plan.Plan {
 	for _, p := range r.Applied {
 		if p.Plan.Rebuilt != nil {
 			return p.Plan
@@ -135,12 +135,12 @@ func (r *facts) rebuilt() *repair.Plan {
 }
 
 // unseenSinceRebuild returns the nodes that have a part of rebuilt metadata, and are not among the inputs.
-func (r *facts) unseenSinceRebuild() []incident.BrokerRef {
+func (r *facts) unseenSinceRebuild() []model.BrokerRef {
 	p := r.rebuilt()
 	if p == nil {
 		return nil
 	}
-	return lists.Filter(changedBy(p), func(b incident.BrokerRef) bool {
+	return lists.Filter(changedBy(p), func(b model.BrokerRef) bool {
 		hasRow := slices.ContainsFunc(r.Nodes, func(n nodes.Node) bool { return n.Broker == b })
 		return !hasRow || slices.Contains(r.Case.Seen.Absent, b.ID)
 	})
@@ -160,7 +160,7 @@ func (r *facts) plans() []Planned {
 
 // repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
 // if they were rebuilt, or if the controllers have no majority.
-func (r *facts) repairedBefore() (nodes []incident.BrokerRef) {
+func (r *facts) repairedBefore() (nodes []model.BrokerRef) {
 	if r.check() != nil {
 		return nil
 	}
@@ -180,7 +180,7 @@ func (r *facts) repairedBefore() (nodes []incident.BrokerRef) {
 }
 
 // decisiveDisks returns the missing brokers that may hold the last copy of records.
-func (r *facts) decisiveDisks() []incident.BrokerRef {
+func (r *facts) decisiveDisks() []model.BrokerRef {
 	w := &r.Wait
 	return verdict.Union(w.Disks, slices.Concat(w.Holders, verdict.BrokerRefs(r.Case.Advice.AskFor...))...)
 }
@@ -197,7 +197,7 @@ func (r *facts) lacksServerLogs() bool {
 	return (hasRestarted || r.Case.UnknownEnd) && !r.ServerLogs
 }
 
-func (r *facts) visits(selects func(incident.Visit) bool) (brokers []incident.BrokerRef) {
+func (r *facts) visits(selects func(model.Visit) bool) (brokers []model.BrokerRef) {
 	for _, v := range r.Case.Visits {
 		if selects(v) {
 			brokers = append(brokers, v.Broker)
@@ -226,6 +226,6 @@ func (r *facts) mayExpireIDs() bool {
 
 // expiresIDs reports whether that plan is due. It needs the coordinators stopped.
 func (r *facts) expiresIDs() bool {
-	mayRun := func(b incident.BrokerRef) bool { return !r.Nodes.IsStopped(b) && !r.isDead(b.ID) }
+	mayRun := func(b model.BrokerRef) bool { return !r.Nodes.IsStopped(b) && !r.isDead(b.ID) }
 	return r.mayExpireIDs() && !slices.ContainsFunc(r.restart.Coordinators, mayRun)
 }

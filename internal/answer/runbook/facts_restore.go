@@ -7,7 +7,7 @@ import (
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // This file has the facts on the restore and the closing check.
@@ -60,7 +60,7 @@ func (r *facts) isInFolder(file string) bool {
 }
 
 // adoptions returns the adoptions for which kafsck-restore has not reset the groups.
-func (r *facts) adoptions() (list []*repair.Adopted) {
+func (r *facts) adoptions() (list []*plan.Adopted) {
 	for _, p := range r.Applied {
 		if p.Plan.Adopted != nil && !p.Reset {
 			list = append(list, p.Plan.Adopted)

@@ -3,11 +3,11 @@ package runbook
 import (
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestWhatAStateAloneShows(t *testing.T) {
@@ -24,7 +24,7 @@ func TestWhatAStateAloneShows(t *testing.T) {
 		}
 	}
 	twoRanges := func(s *State) {
-		s.Case.Restart.Unkept = []incident.RecordRange{{Partition: "a-0", To: 10, Bytes: 100}, {Partition: "a-1", To: 10, Bytes: 5000}}
+		s.Case.Restart.Unkept = []model.RecordRange{{Partition: "a-0", To: 10, Bytes: 100}, {Partition: "a-1", To: 10, Bytes: 5000}}
 	}
 	exported := func(partition string) func(*State) {
 		return func(s *State) {
@@ -37,7 +37,7 @@ func TestWhatAStateAloneShows(t *testing.T) {
 	oneOfThree := func(s *State) {
 		s.Case.Seen = verdict.Seen{Partitions: 2, Brokers: both[:1], Absent: []int32{2, 3}}
 	}
-	emptyPlan := func(s *State) { s.Planned = &Planned{Plan: new(repair.Plan)} }
+	emptyPlan := func(s *State) { s.Planned = &Planned{Plan: new(plan.Plan)} }
 	needsPlan := func(f *facts) any { return f.needsPlan() }
 	unkept := func(f *facts) any { return len(f.unkept()) }
 	route := func(f *facts) any { return f.ownRoute() }

@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Failure names the log whose actions have failed their verification. It is empty if the failure concerns no single log.
@@ -20,7 +20,7 @@ type Failure struct {
 }
 
 // others returns the ids of the actions that remain without the failed log.
-func (f Failure) others(p *repair.Plan) (ids []string) {
+func (f Failure) others(p *plan.Plan) (ids []string) {
 	for a := range lists.Pointers(p.Actions) {
 		if a.Partition == "" || p.LogName(a.Root, a.Partition) != f.Log {
 			ids = append(ids, a.ID)
@@ -30,7 +30,7 @@ func (f Failure) others(p *repair.Plan) (ids []string) {
 }
 
 // AfterFailedRepair returns the choices for a plan whose result has failed its verification. again repeats the repair.
-func AfterFailedRepair(p *repair.Plan, failed Failure, again []string) (list steps.List) {
+func AfterFailedRepair(p *plan.Plan, failed Failure, again []string) (list steps.List) {
 	s := addTo(&list, steps.Manual, "decide on the failed repair", changedBy(p), "%s would not have been what the plan says, so nothing was changed.", cmp.Or(failed.Partition, "The result"))
 	if kinds := unconfirmedKinds(p); kinds != "" {
 		s.Instead = append(s.Instead, steps.Alternative{Text: "An action that was skipped may be needed. To include those, which can drop records, read the plan and run:",
@@ -50,7 +50,7 @@ func AfterFailedRepair(p *repair.Plan, failed Failure, again []string) (list ste
 
 // forSkippedLogs returns the step for the logs that a repair has left out, or nil. Without it, the verdict would ask for
 // their actions again. paths are the directories to salvage them from.
-func forSkippedLogs(p *repair.Plan, paths []string) (list steps.List) {
+func forSkippedLogs(p *plan.Plan, paths []string) (list steps.List) {
 	skipped := p.SkippedLogs()
 	if len(skipped) == 0 {
 		return nil
@@ -66,7 +66,7 @@ func forSkippedLogs(p *repair.Plan, paths []string) (list steps.List) {
 
 // AfterFailedPatch returns the choices for a patch whose result has failed its verification. p is the plan in that patch,
 // and mayBeQuick is set unless it is known to be made from the entire logs.
-func AfterFailedPatch(p *repair.Plan, failed Failure, mayBeQuick bool) (list steps.List) {
+func AfterFailedPatch(p *plan.Plan, failed Failure, mayBeQuick bool) (list steps.List) {
 	s := addTo(&list, steps.Manual, "decide on the failed repair", brokerIfKnown(p.Patch.Broker),
 		"%s would not have been what the plan says. Keep this node stopped, and go on where you made the plan.", cmp.Or(failed.Partition, "The result"))
 	if mayBeQuick {
@@ -95,8 +95,8 @@ func AfterFailedPatch(p *repair.Plan, failed Failure, mayBeQuick bool) (list ste
 
 // planFromEntireLogs is the choice to give up a plan that may have missed some damage. A folder would go on with that plan
 // for as long as it has its patches, and so would a verdict that names it as applied.
-func planFromEntireLogs(p *repair.Plan) steps.Alternative {
-	c := *cmp.Or(p.Continuation, new(repair.Continuation))
+func planFromEntireLogs(p *plan.Plan) steps.Alternative {
+	c := *cmp.Or(p.Continuation, new(plan.Continuation))
 	if len(p.Files) > 0 && len(p.Patch.Others) == 0 {
 		if at := slices.Index(c.Flags, lists.Last(p.Files)); at > 0 {
 			c.Flags = slices.Concat(c.Flags[:at-1], c.Flags[at+1:])

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestEachChoiceAfterAFailedPatchHasItsCommand(t *testing.T) {
@@ -13,20 +13,20 @@ func TestEachChoiceAfterAFailedPatchHasItsCommand(t *testing.T) {
 		salvage = "kafsck salvage --partition t-1 NEW-COPIES"
 	)
 	for name, c := range map[string]struct {
-		change func(*repair.Plan)
+		change func(*plan.Plan)
 		want   []string
 	}{
-		"the only patch":    {func(*repair.Plan) {}, []string{"kafsck --down 1 NEW-COPIES", skip, salvage}},
-		"one of several":    {func(p *repair.Plan) { p.Patch.Others = []string{"broker-2.patch"} }, []string{"kafsck --applied plan.json --down 1 NEW-COPIES", skip, salvage}},
-		"with a folder":     {func(p *repair.Plan) { p.Continuation.Incident = "f" }, []string{"kafsck f", skip, salvage}},
-		"one partition":     {func(p *repair.Plan) { p.Actions = p.Actions[:1] }, []string{"kafsck --down 1 NEW-COPIES", salvage}},
-		"part of a rebuild": {func(p *repair.Plan) { p.Rebuilt = &repair.Rebuilt{Actions: []string{"a1"}} }, []string{"kafsck --down 1 --stopped NEW-COPIES"}},
+		"the only patch":    {func(*plan.Plan) {}, []string{"kafsck --down 1 NEW-COPIES", skip, salvage}},
+		"one of several":    {func(p *plan.Plan) { p.Patch.Others = []string{"broker-2.patch"} }, []string{"kafsck --applied plan.json --down 1 NEW-COPIES", skip, salvage}},
+		"with a folder":     {func(p *plan.Plan) { p.Continuation.Incident = "f" }, []string{"kafsck f", skip, salvage}},
+		"one partition":     {func(p *plan.Plan) { p.Actions = p.Actions[:1] }, []string{"kafsck --down 1 NEW-COPIES", salvage}},
+		"part of a rebuild": {func(p *plan.Plan) { p.Rebuilt = &plan.Rebuilt{Actions: []string{"a1"}} }, []string{"kafsck --down 1 --stopped NEW-COPIES"}},
 	} {
-		p := &repair.Plan{
-			Patch:        &repair.Patch{Name: "broker-1.patch"},
+		p := &plan.Plan{
+			Patch:        &plan.Patch{Name: "broker-1.patch"},
 			Files:        []string{"plan.json"},
-			Continuation: &repair.Continuation{Flags: []string{"--applied", "plan.json", "--down", "1"}},
-			Actions:      []repair.Action{{ID: "a1", Partition: "t-1"}, {ID: "a2", Partition: "t-10"}, {ID: "a3", Partition: "t-1"}},
+			Continuation: &plan.Continuation{Flags: []string{"--applied", "plan.json", "--down", "1"}},
+			Actions:      []plan.Action{{ID: "a1", Partition: "t-1"}, {ID: "a2", Partition: "t-10"}, {ID: "a3", Partition: "t-1"}},
 		}
 		c.change(p)
 		var got []string

@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/txns"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
@@ -72,7 +73,7 @@ func (r *runbook) isCorrectedByStart(f *finding.Finding) bool {
 
 // isStopped reports whether a finding is on a broker that waits for its start.
 func (r *runbook) isStopped(f *finding.Finding) bool {
-	return r.route != starts.NoRoute && slices.ContainsFunc(r.toStart, func(b incident.BrokerRef) bool { return b.Name == f.At.Broker })
+	return r.route != starts.NoRoute && slices.ContainsFunc(r.toStart, func(b model.BrokerRef) bool { return b.Name == f.At.Broker })
 }
 
 // correctBeforeStart adds the advice on a stopped broker, for which it may be too late after the start.
@@ -97,7 +98,7 @@ func (r *runbook) correctByHand() {
 	switch {
 	case f != nil:
 		r.correctAfterStart(f)
-	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
+	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == txns.HangingTransaction:
 		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")
 	case x.UnrepairedCount > len(r.withNewDisk(r.toStart)): // the start corrects the finding about a new disk
 		r.inspect("check", fmt.Sprintf("See what to do about the %s that no step repairs.", words.Count(x.UnrepairedCount, "finding", "findings")))

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
@@ -15,7 +15,7 @@ import (
 
 // take is the gate of every start. It reports whether the disks, as they are, and the steps of a route show that the start of
 // some nodes destroys no record that is not saved.
-func (r *runbook) take(route starts.Route, nodes ...incident.BrokerRef) bool {
+func (r *runbook) take(route starts.Route, nodes ...model.BrokerRef) bool {
 	awaitsResult := r.list.Has(steps.Plan, steps.Repair) || (route == starts.AllDisks && r.waitsForEvidence())
 	if awaitsResult || len(r.unremoved) > 0 || !r.judgement().Allows(route, nodes...) {
 		return false
@@ -25,7 +25,7 @@ func (r *runbook) take(route starts.Route, nodes ...incident.BrokerRef) bool {
 }
 
 // addStart adds a start. A stage that calls it while the gate is shut has a bug, which must not become advice.
-func (r *runbook) addStart(brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+func (r *runbook) addStart(brokers []model.BrokerRef, format string, args ...any) *steps.Step {
 	if r.route == starts.NoRoute {
 		panic("runbook: a start that nothing has checked")
 	}

@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // resetAdvice is needed because the members of a crashed consumer count as active until their sessions end.
@@ -79,7 +79,7 @@ func AfterJump(reset steps.Step, group string) steps.Step {
 
 // crashResets returns the steps that rewind the groups that had read beyond the end of an extended log, and the
 // pipelines whose output is missing.
-func crashResets(after *repair.AfterCrash, provide fileFor) steps.List {
+func crashResets(after *plan.AfterCrash, provide fileFor) steps.List {
 	notes := map[string]string{}
 	for _, p := range after.Pipelines {
 		var effects []string
@@ -95,11 +95,11 @@ func crashResets(after *repair.AfterCrash, provide fileFor) steps.List {
 }
 
 // adoptionResets returns the steps that reset the groups to their positions in the old topics.
-func adoptionResets(adopted *repair.Adopted) steps.List {
-	var all []repair.GroupReset
+func adoptionResets(adopted *plan.Adopted) steps.List {
+	var all []plan.GroupReset
 	for _, t := range adopted.Topics {
 		for _, p := range t.Positions {
-			all = append(all, repair.GroupReset{Group: p.Group, Topic: t.Name, Partition: p.Partition, Offset: p.Offset})
+			all = append(all, plan.GroupReset{Group: p.Group, Topic: t.Name, Partition: p.Partition, Offset: p.Offset})
 		}
 	}
 	return resetSteps(all, nil, inlineFile)

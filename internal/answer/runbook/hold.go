@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
@@ -48,7 +48,7 @@ func (r *runbook) startCost() string {
 
 // whyStopped words the main reason of the decision on some brokers. A harm that is certain comes before a doubt. last are the logs
 // of a last in-sync replica.
-func (r *runbook) whyStopped(brokers []incident.BrokerRef, last []verdict.OwnLog) string {
+func (r *runbook) whyStopped(brokers []model.BrokerRef, last []verdict.OwnLog) string {
 	own := r.obstacles().For(brokers...)
 	switch {
 	case len(last) > 0 && len(brokers) == 1 && brokers[0] == last[0].Broker:
@@ -110,7 +110,7 @@ func Hold(warnings, remaining steps.List) steps.List {
 // explainsOutage reports whether a list has to give those reasons itself. That is so if no command leads on from it, or if
 // the brokers are down because an earlier step has said so.
 func (r *runbook) explainsOutage() bool {
-	wasStopped := func(b incident.BrokerRef) bool { return r.Attempts.Count(stopOf(b)) > 0 }
+	wasStopped := func(b model.BrokerRef) bool { return r.Attempts.Count(stopOf(b)) > 0 }
 	needsPerson := len(r.list) > 0 && r.list[0].Task == nil && r.list[0].Command == ""
 	return r.Folder.isOnDisk() && (needsPerson || slices.ContainsFunc(r.toStart, wasStopped))
 }

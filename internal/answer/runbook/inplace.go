@@ -6,14 +6,14 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // InPlace is a run of kafsck repair PATH, whose plan is State.Planned.
@@ -34,7 +34,7 @@ type InPlace struct {
 	// WaitsToKeep is set if the operator has not allowed this run to keep the ends of the logs.
 	WaitsToKeep bool
 	// Done is nil unless actions were applied.
-	Done *repair.Done
+	Done *plan.Done
 
 	facts *facts
 }
@@ -82,17 +82,17 @@ func (x *InPlace) Needless() (ids, fetched []string) {
 	awaited := starts.Names(r.ownLogs(decision.Repair))
 	costly := r.needOtherReplicas()
 	for _, log := range r.restart.OwnLogs {
-		isCutByStart := log.AtStart == incident.FindsShort && !slices.Contains(awaited, log.Name)
+		isCutByStart := log.AtStart == model.FindsShort && !slices.Contains(awaited, log.Name)
 		if isCutByStart && slices.Contains(costly, log.Name) {
 			fetched = lists.AppendNew(fetched, log.Name)
 		}
 	}
 	suspect := starts.Names(r.judgement().MayLackOldest())
 	for _, a := range r.Planned.Plan.Actions {
-		isNamed := x.NamesEpochFiles && a.Kind == repair.RewriteEpochs
+		isNamed := x.NamesEpochFiles && a.Kind == plan.RewriteEpochs
 		erasesProof := slices.Contains(suspect, a.Partition) && slices.Equal(a.Findings, []string{string(finding.EpochFileMissing)})
 		// Without the cluster's answer, the move is up to the operator, so the log should be able to load.
-		staysUseful := a.Kind == repair.Refetch || (a.Kind == repair.RewriteEpochs && !r.hasAnswer())
+		staysUseful := a.Kind == plan.Refetch || (a.Kind == plan.RewriteEpochs && !r.hasAnswer())
 		isReplaced := slices.Contains(fetched, a.Partition) && !staysUseful
 		if !isNamed && (erasesProof || isReplaced) {
 			ids = append(ids, a.ID)
@@ -120,20 +120,20 @@ func (x *InPlace) mayChangeLogs() bool {
 		// Without the metadata, only the operator knows whether there is another replica, and has to confirm a loss.
 		return (r.rejoinsAlone() && isNodeIntact) || (r.Case.Seen.WithoutMetadata && !lowersWatermark(r.Planned.Plan))
 	}
-	dropsNothing := !slices.ContainsFunc(r.Planned.Plan.Actions, func(a repair.Action) bool { return len(a.Loses) > 0 || a.Committed != nil })
+	dropsNothing := !slices.ContainsFunc(r.Planned.Plan.Actions, func(a plan.Action) bool { return len(a.Loses) > 0 || a.Committed != nil })
 	list := slices.DeleteFunc(Steps(x.State), func(s steps.Step) bool { return s.Kind == steps.Keep && dropsNothing })
 	next := list.Next()
 	return next < 0 || (list[next].Kind == steps.Plan && !r.needsExtension())
 }
 
 // lowersWatermark reports whether a plan erases the evidence of a loss without a confirmation.
-func lowersWatermark(p *repair.Plan) bool {
-	return slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && !a.Confirm })
+func lowersWatermark(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Committed != nil && !a.Confirm })
 }
 
 // Steps returns what remains to be done. waiting are the actions that the operator may still allow. Its order differs from that of
 // repairAlone, because it also weighs what this run has kept and applied. A start passes the same gate.
-func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
+func (x *InPlace) Steps(waiting []*plan.Action) steps.List {
 	r := x.newRunbook()
 	if list := r.forOwnEmptyDisk(); list != nil {
 		return list
@@ -174,10 +174,10 @@ func (x *InPlace) Steps(waiting []*repair.Action) steps.List {
 
 // askToApply adds the command that applies the waiting actions. It confirms those that the operator has confirmed in this
 // plan, and others only if no more are left. It names their kinds, because the ids of the next plan may differ.
-func (x *InPlace) askToApply(r *runbook, waiting []*repair.Action) {
+func (x *InPlace) askToApply(r *runbook, waiting []*plan.Action) {
 	text := "Review the plan, and apply it."
-	confirmed := lists.Filter(waiting, func(a *repair.Action) bool { return a.Confirmed })
-	if len(waiting) > 0 && !slices.ContainsFunc(waiting, (*repair.Action).Carried) {
+	confirmed := lists.Filter(waiting, func(a *plan.Action) bool { return a.Confirmed })
+	if len(waiting) > 0 && !slices.ContainsFunc(waiting, (*plan.Action).Carried) {
 		confirmed = waiting
 		text = "Review the " + words.Plural(len(waiting), "action that needs", "actions that need") + " confirmation. If you accept the consequences, run this."
 		if r.Case.Seen.WithoutMetadata && !r.Metadata.Journal && !r.hasAnswer() {
@@ -186,7 +186,7 @@ func (x *InPlace) askToApply(r *runbook, waiting []*repair.Action) {
 	}
 	var kinds []string
 	for _, a := range confirmed {
-		hasOtherOfKind := slices.ContainsFunc(waiting, func(b *repair.Action) bool { return b.Kind == a.Kind && b.Confirm && !slices.Contains(confirmed, b) })
+		hasOtherOfKind := slices.ContainsFunc(waiting, func(b *plan.Action) bool { return b.Kind == a.Kind && b.Confirm && !slices.Contains(confirmed, b) })
 		kinds = append(kinds, words.If(hasOtherOfKind, a.ID, string(a.Kind)))
 	}
 	flags := []string{"--yes"}
@@ -200,7 +200,7 @@ func (x *InPlace) askToApply(r *runbook, waiting []*repair.Action) {
 
 // rebuildFirst adds the way to new metadata if the only voter has lost some that it needs, and reports whether it has.
 func (x *InPlace) rebuildFirst(r *runbook) bool {
-	isLost := func(l repair.Left) bool {
+	isLost := func(l plan.Left) bool {
 		code := finding.Code(l.Code)
 		isOfMetadata := check.Has(code, check.MetadataFile) || code == finding.VoterLostState
 		return code == finding.MetadataStale || (isOfMetadata && r.blocks(code))

@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -35,7 +36,7 @@ func inlineFileAt(out func(name string) string) fileFor {
 
 // ElectionCommands returns the commands that make the recommended replica the leader, once the right brokers are
 // up. Only the host has to be filled in.
-func ElectionCommands(x *incident.Partition) []string {
+func ElectionCommands(x *model.Partition) []string {
 	commands := electionCommands(x)
 	for i, command := range commands {
 		commands[i] = kafkacmd.Secured(command, x.Cluster.CommandConfig)
@@ -43,13 +44,13 @@ func ElectionCommands(x *incident.Partition) []string {
 	return commands
 }
 
-func electionCommands(x *incident.Partition) []string {
+func electionCommands(x *model.Partition) []string {
 	l := x.Leadership
-	me := []incident.ElectedPartition{{Name: x.Name, Topic: x.Topic, Number: x.Number}}
+	me := []predict.ElectedPartition{{Name: x.Name, Topic: x.Topic, Number: x.Number}}
 	switch describe := describeCommand(me, l.Version); {
-	case l.Election() == incident.Preferred:
+	case l.Election() == model.Preferred:
 		return append(preferredCommands([]preferredElection{preferredOf(x)}, l.Version, inlineFile), describe)
-	case l.Election() != incident.Unclean:
+	case l.Election() != model.Unclean:
 		return []string{}
 	case kafkacmd.ElectionTool.In(l.Version):
 		return append(electCommands("unclean", "elect.json", me, inlineFile), describe)
@@ -59,7 +60,7 @@ func electionCommands(x *incident.Partition) []string {
 }
 
 // describeCommand returns the command that shows the leaders. It covers all topics if the list has more than one topic.
-func describeCommand(list []incident.ElectedPartition, v broker.Version) string {
+func describeCommand(list []predict.ElectedPartition, v broker.Version) string {
 	parts := kafkacmd.Describe(v)
 	if topics := topicsOf(list); len(topics) == 1 {
 		parts = append(parts, "--topic", topics[0])
@@ -68,14 +69,14 @@ func describeCommand(list []incident.ElectedPartition, v broker.Version) string 
 }
 
 // topicsOf returns the distinct topics of the partitions, in order.
-func topicsOf(list []incident.ElectedPartition) (out []string) {
+func topicsOf(list []predict.ElectedPartition) (out []string) {
 	for _, p := range list {
 		out = lists.AppendNew(out, p.Topic)
 	}
 	return out
 }
 
-func namesOf(list []incident.ElectedPartition) string {
+func namesOf(list []predict.ElectedPartition) string {
 	var names []string
 	for _, p := range list {
 		names = append(names, p.Name)
@@ -84,7 +85,7 @@ func namesOf(list []incident.ElectedPartition) string {
 }
 
 // electCommands returns the commands for one election. Several partitions are passed in a file.
-func electCommands(kind, file string, list []incident.ElectedPartition, provide fileFor) []string {
+func electCommands(kind, file string, list []predict.ElectedPartition, provide fileFor) []string {
 	tool := kafkacmd.Elect(kind)
 	if len(list) == 1 {
 		return []string{visible.Command(append(tool, "--topic", list[0].Topic, "--partition", fmt.Sprint(list[0].Number))...)}
@@ -108,7 +109,7 @@ func quoted(topic string) string {
 // forceElections returns the steps of an unclean election. With all, the command covers every partition without a
 // leader. Before Kafka 2.4 there is no election tool (KIP-460), so the steps enable unclean elections for the topics
 // and disable them again.
-func forceElections(partitions []incident.ElectedPartition, v broker.Version, all bool, provide fileFor, text string) (list steps.List) {
+func forceElections(partitions []predict.ElectedPartition, v broker.Version, all bool, provide fileFor, text string) (list steps.List) {
 	s := addTo(&list, steps.Elect, "elect leaders", nil, "%s", text)
 	switch {
 	case !kafkacmd.ElectionTool.In(v):
@@ -125,7 +126,7 @@ func forceElections(partitions []incident.ElectedPartition, v broker.Version, al
 // inOrder joins commands so that each runs only if the one before it succeeded.
 func inOrder(commands []string) string { return strings.Join(commands, " && ") }
 
-func uncleanConfigs(partitions []incident.ElectedPartition, v broker.Version, set bool) string {
+func uncleanConfigs(partitions []predict.ElectedPartition, v broker.Version, set bool) string {
 	var commands []string
 	for _, topic := range topicsOf(partitions) {
 		commands = append(commands, uncleanConfig(topic, v, set))
@@ -144,16 +145,16 @@ func uncleanConfig(topic string, v broker.Version, set bool) string {
 
 // preferredElection is a partition whose leadership should move to another in-sync replica.
 type preferredElection struct {
-	incident.ElectedPartition
+	predict.ElectedPartition
 	wanted, leader int32
 	// order is the replica list with the new leader first; nil if no reassignment is needed.
 	order []int32
 }
 
 // preferredOf returns the preferred election that makes the recommended replica the leader.
-func preferredOf(x *incident.Partition) preferredElection {
+func preferredOf(x *model.Partition) preferredElection {
 	l := x.Leadership
-	p := preferredElection{ElectedPartition: incident.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number}, wanted: l.Recommended().Copy.Broker.ID, leader: l.Leader}
+	p := preferredElection{ElectedPartition: predict.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number}, wanted: l.Recommended().Copy.Broker.ID, leader: l.Leader}
 	if len(l.Replicas) > 0 && l.Replicas[0] != p.wanted {
 		p.order = append([]int32{p.wanted}, slices.DeleteFunc(slices.Clone(l.Replicas), func(id int32) bool { return id == p.wanted })...)
 	}
@@ -164,7 +165,7 @@ func preferredOf(x *incident.Partition) preferredElection {
 // elect it.
 func preferredCommands(list []preferredElection, v broker.Version, provide fileFor) (out []string) {
 	var orders []string
-	var all []incident.ElectedPartition
+	var all []predict.ElectedPartition
 	for _, p := range list {
 		all = append(all, p.ElectedPartition)
 		if p.order != nil {

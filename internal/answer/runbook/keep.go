@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -68,7 +68,7 @@ func (r *runbook) keepFirst() (ends bool) {
 	return ends
 }
 
-func holdersOf(list []incident.RecordRange) (brokers []incident.BrokerRef) {
+func holdersOf(list []model.RecordRange) (brokers []model.BrokerRef) {
 	for _, x := range list {
 		brokers = verdict.Union(brokers, x.Holders...)
 	}
@@ -76,13 +76,13 @@ func holdersOf(list []incident.RecordRange) (brokers []incident.BrokerRef) {
 }
 
 // stoppedLeaders returns the leaders that the steps start, although their records were left unkept as those of a running one.
-func (r *runbook) stoppedLeaders(later steps.List) []incident.BrokerRef {
+func (r *runbook) stoppedLeaders(later steps.List) []model.BrokerRef {
 	// A list that stops a broker first also asks for new copies of it.
 	stopped := slices.Concat(r.Down, ids(r.Nodes.Locked()))
 	if at := slices.IndexFunc(later, func(s steps.Step) bool { return s.Kind == steps.Start }); at > 0 {
 		stopped = append(stopped, later[:at].Brokers(steps.Stop)...)
 	}
-	return slices.DeleteFunc(slices.Clone(r.restart.Trusted), func(b incident.BrokerRef) bool {
+	return slices.DeleteFunc(slices.Clone(r.restart.Trusted), func(b model.BrokerRef) bool {
 		starts := slices.Contains(r.toStart, b) || slices.Contains(later.Brokers(steps.Start), b.ID)
 		return !starts || slices.Contains(stopped, b.ID)
 	})
@@ -112,7 +112,7 @@ func (r *runbook) keepInFolder(later steps.List) (ends bool) {
 			small += x.Bytes
 		}
 	}
-	bundled := slices.DeleteFunc(slices.Clone(unkept), func(x incident.RecordRange) bool { return !x.InBundle })
+	bundled := slices.DeleteFunc(slices.Clone(unkept), func(x model.RecordRange) bool { return !x.InBundle })
 	isTooLarge := total > keep.DefaultLimit && r.Folder.KeepLimit < 0
 	limit := func(text string, bytes int64) steps.Alternative {
 		return r.alternative(text, task.Verdict, "--keep-limit", fmt.Sprint(bytes>>20, "MiB"))

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/check"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
@@ -42,7 +42,7 @@ func (r *runbook) mayExportLater() bool {
 			kept.Of(x.Partition, x.TopicID).Add(epoch, x.From, x.To)
 		}
 	}
-	return !slices.ContainsFunc(r.restart.ToSave, func(x incident.RecordRange) bool { return !x.Internal && kept.Lacks(&x) > 0 })
+	return !slices.ContainsFunc(r.restart.ToSave, func(x model.RecordRange) bool { return !x.Internal && kept.Lacks(&x) > 0 })
 }
 
 // awaitsExport reports whether a plan has truncated lost records that only the folder's earlier evidence has.

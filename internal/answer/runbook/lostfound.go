@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -80,7 +80,7 @@ func ForLostFound(folders []unnamed.Folder, c Commands, forEmptyDisk steps.List)
 
 // restoreNames adds all steps for folders of which some can be restored.
 func (r *runbook) restoreNames(folders []unnamed.Folder) {
-	var stopped, running []incident.BrokerRef
+	var stopped, running []model.BrokerRef
 	for _, f := range lists.Filter(folders, canRestore) {
 		switch {
 		case f.Dir == nil:
@@ -103,7 +103,7 @@ func (r *runbook) restoreNames(folders []unnamed.Folder) {
 	r.list = append(r.list, Repeat("Run this again for the remaining steps. Indexes and checkpoints need no name, because they are written again.", r.Again("")))
 }
 
-func ownerOf(f *unnamed.Folder) []incident.BrokerRef {
+func ownerOf(f *unnamed.Folder) []model.BrokerRef {
 	if f.Dir == nil {
 		return nil
 	}

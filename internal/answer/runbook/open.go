@@ -1,7 +1,7 @@
 package runbook
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
@@ -29,7 +29,7 @@ func (r *runbook) openFolder(later steps.List) {
 	}
 }
 
-func (r *runbook) addOpening(unkept []incident.RecordRange) {
+func (r *runbook) addOpening(unkept []model.RecordRange) {
 	text := "Keep the evidence in a folder for this incident."
 	if r.FolderExists {
 		text = "Go on with the incident of this cluster that is still open."

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Progress is how far the operator has come, and what the operator has stated. Every command that goes on with the
@@ -99,8 +99,8 @@ func (p Progress) Flags() (flags []string) {
 }
 
 // Continuation returns how a verdict on later inputs goes on from this progress.
-func (p Progress) Continuation() *repair.Continuation {
-	c := &repair.Continuation{Flags: p.Flags()}
+func (p Progress) Continuation() *plan.Continuation {
+	c := &plan.Continuation{Flags: p.Flags()}
 	if p.Folder != nil {
 		c.Incident = p.Folder.Path
 		c.Evidence = p.Folder.NextEvidence
@@ -159,7 +159,7 @@ func repeated(flag string, values []string) (flags []string) {
 }
 
 // verdictOnNewInputs returns the steps that get the verdict on new copies. stopped adds that all brokers are down.
-func verdictOnNewInputs(why string, c *repair.Continuation, stopped bool) (list steps.List) {
+func verdictOnNewInputs(why string, c *plan.Continuation, stopped bool) (list steps.List) {
 	into := words.If(c.Incident == "", newCopies, c.Evidence)
 	addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a new folder, %s.", why, into).Task = new(task.Collect)
 	s := checkStep("them", []string{newCopies}, c, stopped)
@@ -171,7 +171,7 @@ func verdictOnNewInputs(why string, c *repair.Continuation, stopped bool) (list 
 }
 
 // checkStep returns the verdict after a repair. It runs on the folder of c, or else on some paths.
-func checkStep(what string, paths []string, c *repair.Continuation, stopped bool) steps.Step {
+func checkStep(what string, paths []string, c *plan.Continuation, stopped bool) steps.Step {
 	flags := c.Flags
 	if c.Incident != "" {
 		paths = []string{c.Incident}
@@ -197,7 +197,7 @@ func PlanFiles(plans []Planned) (files []string) {
 }
 
 // stoppedFor returns the brokers that the steps of a plan have stopped. Those steps do not start a broker that they spare.
-func stoppedFor(p *repair.Plan) []incident.BrokerRef {
+func stoppedFor(p *plan.Plan) []model.BrokerRef {
 	if p.Quorum != nil {
 		return verdict.BrokerRefs(p.Quorum.Nodes...)
 	}
@@ -206,7 +206,7 @@ func stoppedFor(p *repair.Plan) []incident.BrokerRef {
 		spared = p.Continuation.Running
 	}
 	started := p.Steps.Brokers(steps.Start) // only in a plan of an earlier release
-	return brokersOf(p, func(a *repair.Action) bool {
+	return brokersOf(p, func(a *plan.Action) bool {
 		id := *p.Roots[a.Root].Broker
 		isSpared := slices.Contains(spared, id) || (len(started) > 0 && !slices.Contains(started, id))
 		return a.Carried() || !isSpared

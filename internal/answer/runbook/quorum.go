@@ -3,14 +3,14 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // restoreQuorum ends the list with the way to a KRaft quorum that can elect a leader. That changes no partition, and the
@@ -31,7 +31,7 @@ func (r *runbook) restoreQuorum() (ends bool) {
 	r.onlyQuorum = true
 	nodes := verdict.BrokerRefs(o.Nodes...)
 	running := verdict.BrokerRefs(o.Running...)
-	r.toStart = lists.Without(nodes, func(b incident.BrokerRef) bool { return slices.Contains(running, b) })
+	r.toStart = lists.Without(nodes, func(b model.BrokerRef) bool { return slices.Contains(running, b) })
 	switch {
 	case len(running) > 0:
 		r.add(steps.Stop, "stop all nodes", running, "%sUnless the quorum has a leader that knows the topics, stop %s. Kill a node that waits for the quorum, and keep its service manager from starting it again.", r.ifLogsAreElsewhere(o), r.nodes(running))
@@ -57,7 +57,7 @@ func (r *runbook) restoreQuorum() (ends bool) {
 }
 
 // ifLogsAreElsewhere returns a caution for voters that may be intact, and only copied in part.
-func (r *facts) ifLogsAreElsewhere(o *incident.QuorumOutage) string {
+func (r *facts) ifLogsAreElsewhere(o *model.QuorumOutage) string {
 	if len(o.WithoutLog) == 0 {
 		return ""
 	}
@@ -65,7 +65,7 @@ func (r *facts) ifLogsAreElsewhere(o *incident.QuorumOutage) string {
 }
 
 // renameStrays puts replicas back into service that may have the newest records. Their brokers would otherwise start empty.
-func (r *runbook) renameStrays(o *incident.QuorumOutage) {
+func (r *runbook) renameStrays(o *model.QuorumOutage) {
 	nodes := verdict.BrokerRefs(o.Renamed...)
 	s := r.add(steps.Manual, "rename the -stray directories", nodes, "The other quorum has made %s rename partitions to -stray. Give them their names back there.", narrate.Brokers(nodes))
 	if o.OtherStrays {
@@ -87,7 +87,7 @@ func (r *runbook) askForPartitions(empty []int32) {
 }
 
 // formatVoters adds the steps that give dead voters the directories into which a plan can restore the metadata.
-func (r *runbook) formatVoters(o *incident.QuorumOutage) {
+func (r *runbook) formatVoters(o *model.QuorumOutage) {
 	dead := verdict.BrokerRefs(o.Dead...)
 	for _, b := range dead {
 		r.addFormat(b).Text += " Do not start it" + words.If(r.Metadata.Quorum.Dynamic, ", and keep its address.", ".")
@@ -101,7 +101,7 @@ func (r *runbook) formatVoters(o *incident.QuorumOutage) {
 	r.runAgain()
 }
 
-func (r *runbook) planQuorum(o *incident.QuorumOutage) {
+func (r *runbook) planQuorum(o *model.QuorumOutage) {
 	flags := repeated("--controller", o.Controllers)
 	if len(o.Emptied) > 0 {
 		flags = append(flags, r.deadWith(o.Emptied)...)
@@ -128,7 +128,7 @@ func (r *runbook) planQuorum(o *incident.QuorumOutage) {
 }
 
 // checkRestoredQuorum adds the verdict after a restore that has left no plan file to name.
-func (r *runbook) checkRestoredQuorum(q *repair.Quorum) {
+func (r *runbook) checkRestoredQuorum(q *plan.Quorum) {
 	r.toStart = verdict.BrokerRefs(q.Nodes...)
 	flags := []string{"--stopped"}
 	if o := r.Metadata.Quorum.Outage; o != nil && len(o.Emptied) > 0 {

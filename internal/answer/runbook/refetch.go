@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -17,7 +17,7 @@ import (
 // elected, the broker is stopped, and its directory is moved aside, so that it fetches the partition again. New evidence
 // follows the election and the stop, because the move is safe only while that other replica leads.
 
-func refetchTitle(b incident.BrokerRef) string {
+func refetchTitle(b model.BrokerRef) string {
 	return "let " + b.Label() + " fetch the partitions again"
 }
 
@@ -72,7 +72,7 @@ func (r *runbook) refetchRunning() (ends bool) {
 	}
 	b := curable[at].Broker
 	own := lists.Filter(curable, func(x verdict.Refetch) bool { return x.Broker == b })
-	r.add(steps.Stop, refetchTitle(b), []incident.BrokerRef{b}, "Stop %s. The next steps move its directories of %s aside, so that it fetches them again.%s",
+	r.add(steps.Stop, refetchTitle(b), []model.BrokerRef{b}, "Stop %s. The next steps move its directories of %s aside, so that it fetches them again.%s",
 		b.Label(), refetchedNames(own), r.stopCost(b, own)+ifUncopied(own))
 	return r.copyAndRunAgain(Progress{Down: []int32{b.ID}}.Flags()...) // its files do not always show that it has stopped
 }
@@ -80,7 +80,7 @@ func (r *runbook) refetchRunning() (ends bool) {
 // electSources adds the clean election of the replicas that have missed nothing.
 func (r *runbook) electSources(list []verdict.Refetch) {
 	var elections []preferredElection
-	var sources []incident.BrokerRef
+	var sources []model.BrokerRef
 	reorders := false
 	for i, x := range list {
 		if i > 0 && list[i-1].Name == x.Name {
@@ -101,7 +101,7 @@ func (r *runbook) electSources(list []verdict.Refetch) {
 }
 
 // stopCost says what the clients meet while a broker is down, and until it has fetched some partitions again.
-func (r *facts) stopCost(b incident.BrokerRef, list []verdict.Refetch) (text string) {
+func (r *facts) stopCost(b model.BrokerRef, list []verdict.Refetch) (text string) {
 	cost := r.restart.Refetches.StopCost(b)
 	if cost.Offline > 0 {
 		text = fmt.Sprintf(" While it is down, %s no leader.", words.Count(cost.Offline, "partition has", "partitions have"))
@@ -132,7 +132,7 @@ func acksCost(list []verdict.Refetch) string {
 // chooses the logs by a comparison with the other replicas, which also shows that one of those runs and leads.
 func (r *runbook) moveAside() {
 	type place struct {
-		broker incident.BrokerRef
+		broker model.BrokerRef
 		logDir string
 	}
 	var places lists.Groups[place, verdict.Refetch]
@@ -150,10 +150,10 @@ func (r *runbook) moveAside() {
 	}
 	for at, list := range places.All {
 		var logs []verdict.OwnLog
-		var sources []incident.BrokerRef
+		var sources []model.BrokerRef
 		for _, x := range list {
 			// A bundle does not show whether the cleaner has an offset for it.
-			logs = append(logs, verdict.OwnLog{ElectedPartition: x.ElectedPartition, OwnLog: incident.OwnLog{IsCleaned: true, IsUnelectable: x.IsUnelectable}})
+			logs = append(logs, verdict.OwnLog{ElectedPartition: x.ElectedPartition, OwnLog: model.OwnLog{IsCleaned: true, IsUnelectable: x.IsUnelectable}})
 			sources = verdict.Union(sources, *x.Source)
 		}
 		text := fmt.Sprintf("On %s, while it is stopped, move the directories of %s aside, so that it fetches them again. LOGDIR is its log directory that the inputs have as %s. "+

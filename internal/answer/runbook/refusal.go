@@ -3,7 +3,7 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
@@ -52,14 +52,14 @@ func (r *runbook) refuseStart(route starts.Route) (ends bool) {
 		r.repairDamagedLeaders(left.Of(decision.DamagedLeader))
 	case r.holdForCluster():
 	case route.IsOfCluster() && left.Has(decision.Repair, decision.Refetch):
-		r.askToStateDown(lists.Filter(r.toStart, func(b incident.BrokerRef) bool { return slices.Contains(r.restart.Damaged, b) }))
+		r.askToStateDown(lists.Filter(r.toStart, func(b model.BrokerRef) bool { return slices.Contains(r.restart.Damaged, b) }))
 	case len(left) > 0:
 		r.add(steps.Manual, "decide on the start", r.toStart, "These inputs do not prove that a start is safe: %s. Give kafsck all log directories of all nodes.", mainReason(left))
 	}
 	return true
 }
 
-func brokersIn(obstacles starts.Obstacles) (brokers []incident.BrokerRef) {
+func brokersIn(obstacles starts.Obstacles) (brokers []model.BrokerRef) {
 	for _, o := range obstacles {
 		brokers = verdict.Union(brokers, o.Broker)
 	}
@@ -67,7 +67,7 @@ func brokersIn(obstacles starts.Obstacles) (brokers []incident.BrokerRef) {
 }
 
 // askToStateDown is for damaged brokers that have got no repair, because their files look as if they ran.
-func (r *runbook) askToStateDown(brokers []incident.BrokerRef) {
+func (r *runbook) askToStateDown(brokers []model.BrokerRef) {
 	s := r.add(steps.Inspect, "get the steps for the repair", brokers, "The files of %s need a repair before the start. Make sure that nothing runs on them, and run this.", r.nodes(brokers))
 	r.runs(s, task.Verdict, "--down", words.Join(ids(brokers), ","))
 	s.Continues = true

@@ -7,14 +7,15 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/adopt"
+	"kafsck/repair/plan"
 )
 
 const (
@@ -51,7 +52,7 @@ func (r Replan) steps(c *Commands) (list steps.List) {
 }
 
 // BeforeAdoption returns what must happen on the cluster before an adoption can be planned.
-func BeforeAdoption(x *repair.NotReady, c *Commands, replan Replan) (list steps.List) {
+func BeforeAdoption(x *adopt.NotReady, c *Commands, replan Replan) (list steps.List) {
 	if x.InUse {
 		list = append(list, delayDeletes(kafkacmd.DelayDeletes(x.Kafka, deleteDelayMs), "A running broker is about to remove the -delete directories. Delay that now."))
 		if replan.Bundles {
@@ -73,7 +74,7 @@ func BeforeAdoption(x *repair.NotReady, c *Commands, replan Replan) (list steps.
 }
 
 // CreateCommand returns the command that creates a topic.
-func CreateCommand(release broker.Version, t repair.NewTopic) string {
+func CreateCommand(release broker.Version, t adopt.NewTopic) string {
 	if t.Assignment != nil && len(t.Assignment) <= maxAssigned {
 		return visible.Command(kafkacmd.NewAssignedTopic(release, t.Name, t.Assignment, SettingWords(t.Settings)...)...)
 	}
@@ -81,7 +82,7 @@ func CreateCommand(release broker.Version, t repair.NewTopic) string {
 }
 
 // SettingWords writes settings as NAME=VALUE.
-func SettingWords(list []repair.Setting) (out []string) {
+func SettingWords(list []plan.Setting) (out []string) {
 	for _, s := range list {
 		out = append(out, s.Name+"="+s.Value)
 	}
@@ -93,7 +94,7 @@ func SettingWords(list []repair.Setting) (out []string) {
 func AfterReinstatePlan(state State, replan Replan) (list steps.List) {
 	p := state.Planned
 	c := &state.Commands
-	if a := p.Plan.Adopted; a != nil && slices.ContainsFunc(a.Topics, func(t repair.AdoptedTopic) bool { return t.Expiry != nil }) {
+	if a := p.Plan.Adopted; a != nil && slices.ContainsFunc(a.Topics, func(t plan.AdoptedTopic) bool { return t.Expiry != nil }) {
 		list = steps.List{Inspect("To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it. "+
 			"Take the steps that this prints until the brokers run, start no clients, and then go on with this list.", c.Again("", "--down", words.Join(ids(changedBy(p.Plan)), ",")))}
 		for _, t := range a.Topics {
@@ -118,7 +119,7 @@ func AfterReinstatePlan(state State, replan Replan) (list steps.List) {
 }
 
 // nodesOf returns the nodes whose directories a plan has read as part of the cluster.
-func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
+func nodesOf(p *plan.Plan) (nodes []model.BrokerRef) {
 	for _, r := range p.Roots {
 		if r.Broker != nil && !r.Earlier {
 			nodes = verdict.Union(nodes, verdict.BrokerRefs(*r.Broker)...)
@@ -129,7 +130,7 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 
 // addRebuiltNodes asks for those nodes. A controller whose patch was skipped has no directory to collect, so its absence
 // is the only sign of that.
-func (r *runbook) addRebuiltNodes(unseen []incident.BrokerRef) {
+func (r *runbook) addRebuiltNodes(unseen []model.BrokerRef) {
 	r.addDisks(unseen, "cannot start without "+words.Plural(len(unseen), "its part", "their parts")+" of the rebuild")
 	r.list[len(r.list)-1].Text += " If a patch was skipped, apply it first."
 }
@@ -140,7 +141,7 @@ func (r *runbook) finishAdoptions() {
 	if len(adoptions) == 0 || !r.isAfterStart() {
 		return
 	}
-	hasResets := slices.ContainsFunc(adoptions, func(a *repair.Adopted) bool { return len(adoptionResets(a)) > 0 })
+	hasResets := slices.ContainsFunc(adoptions, func(a *plan.Adopted) bool { return len(adoptionResets(a)) > 0 })
 	r.add(steps.Clients, "start the clients", nil, "Restart the clients. The files show no position %s in the old topic; auto.offset.reset decides where such a group reads.",
 		words.If(hasResets, "of any other group", "of a group"))
 	if !r.list.Has(steps.Restore) && !r.undo.Has(steps.UndoSetting) { // kafsck-restore says this itself
@@ -151,7 +152,7 @@ func (r *runbook) finishAdoptions() {
 
 // beforeFirstStart returns the steps that prepare the nodes for new metadata. patched is set if the inputs do not
 // show the result.
-func beforeFirstStart(d *repair.Done, patched bool) (list steps.List) {
+func beforeFirstStart(d *plan.Done, patched bool) (list steps.List) {
 	for _, root := range d.Plan.Roots {
 		if root.New && !patched {
 			addTo(&list, steps.Manual, "install the controller's directory", verdict.BrokerRefs(*root.Broker),
@@ -165,12 +166,12 @@ func beforeFirstStart(d *repair.Done, patched bool) (list steps.List) {
 }
 
 // configurationAfterRebuild says what the new metadata need in server.properties.
-func configurationAfterRebuild(p *repair.Plan) string {
+func configurationAfterRebuild(p *plan.Plan) string {
 	r := p.Rebuilt
 	var voters, homes []string
 	for _, c := range r.Controllers {
 		voters = append(voters, words.If(r.Dynamic(), fmt.Sprintf("%s:%d", c.Host, c.Port), fmt.Sprint(c.ID, "@", kafkacmd.Controller)))
-		disks := slices.DeleteFunc(slices.Clone(p.Roots), func(root repair.Root) bool { return root.Earlier || root.Broker == nil || *root.Broker != c.ID })
+		disks := slices.DeleteFunc(slices.Clone(p.Roots), func(root plan.Root) bool { return root.Earlier || root.Broker == nil || *root.Broker != c.ID })
 		if len(disks) > 1 || slices.Contains(r.Brokers, c.ID) {
 			homes = append(homes, words.If(len(disks) > 1, c.Root, path.Base(c.Root)))
 		}

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
@@ -26,7 +26,7 @@ func (r *facts) ownLogs(kind decision.Obstacle) []verdict.OwnLog { return r.obst
 func fewLogs(list []verdict.OwnLog) string { return words.Few(starts.Names(list), examples) }
 
 // rejoin adds the steps from a repaired disk to the verdict after the start.
-func (r *runbook) rejoin(b incident.BrokerRef) {
+func (r *runbook) rejoin(b model.BrokerRef) {
 	r.makeRoom(b)
 	r.checkConditions(b, r.judgement().StartConditions()...)
 	r.offerComparison()
@@ -58,7 +58,7 @@ func (r *runbook) rejoin(b incident.BrokerRef) {
 }
 
 // keepBeforeStart adds the keeping of the ends. If the leaders are known to have them, the start does not depend on its result.
-func (r *runbook) keepBeforeStart(b incident.BrokerRef) {
+func (r *runbook) keepBeforeStart(b model.BrokerRef) {
 	kept := decision.Condition{Kind: decision.EndsKept}
 	switch {
 	case r.judgement().Test(kept).Result != starts.Holds:
@@ -69,9 +69,9 @@ func (r *runbook) keepBeforeStart(b incident.BrokerRef) {
 }
 
 // makeRoom comes before a refetch onto a disk that was full. Whatever has freed the space comes back with it.
-func (r *runbook) makeRoom(b incident.BrokerRef) {
+func (r *runbook) makeRoom(b model.BrokerRef) {
 	if len(r.Case.Disks.Full) > 0 && r.obstacles().Has(decision.Refetch) {
-		s := r.add(steps.Inspect, "make room", []incident.BrokerRef{b}, "The disk was full, and the refetch brings the deleted segments back. First enlarge the volume, or lower the retention as this shows.")
+		s := r.add(steps.Inspect, "make room", []model.BrokerRef{b}, "The disk was full, and the refetch brings the deleted segments back. First enlarge the volume, or lower the retention as this shows.")
 		s.GoOn(r.explainOwnDirs())
 		s.Command = OnPaths(r.ownDirs()...)("usage")
 		s.OnBroker = true
@@ -95,7 +95,7 @@ func ofUsersFirst(logs []verdict.OwnLog) []verdict.OwnLog {
 	return slices.Concat(lists.Without(logs, isInternal), lists.Filter(logs, isInternal))
 }
 
-func (r *runbook) isKnownDown(b incident.BrokerRef) bool {
+func (r *runbook) isKnownDown(b model.BrokerRef) bool {
 	return r.Nodes.IsStopped(b) || r.list.Has(steps.Stop) || r.hasAnswer()
 }
 
@@ -124,10 +124,10 @@ func (r *runbook) holdForMissing() (ends bool) {
 	if len(missing) == 0 || r.Unfiltered != "" || r.Nodes.IsProvedRunning(missing[0].Broker) {
 		return false
 	}
-	r.toStart = []incident.BrokerRef{missing[0].Broker}
+	r.toStart = []model.BrokerRef{missing[0].Broker}
 	s := r.add(steps.Manual, "put the directories back", r.toStart, "No other replica of %s was in sync, and a start would begin that log again at offset 0. "+
 		"Put its directory back from a backup or another disk, and run this again.", fewLogs(missing))
-	if slices.ContainsFunc(missing, func(x verdict.OwnLog) bool { return x.Standing == incident.LastInSync }) {
+	if slices.ContainsFunc(missing, func(x verdict.OwnLog) bool { return x.Standing == model.LastInSync }) {
 		s.Text += " If it is gone, add the other brokers, which would otherwise empty their replicas too."
 	} else {
 		s.Instead = []steps.Alternative{r.alternative("Only if it is gone for good:", task.Verdict, "--gone", goneNames(starts.Names(missing)))}
@@ -136,7 +136,7 @@ func (r *runbook) holdForMissing() (ends bool) {
 }
 
 // stopForOwnDamage adds the stop of a running broker whose files need more than a start.
-func (r *runbook) stopForOwnDamage(b incident.BrokerRef) {
+func (r *runbook) stopForOwnDamage(b model.BrokerRef) {
 	r.checkConditions(b, r.judgement().StopConditions()...)
 	r.add(steps.Stop, "stop "+b.Label(), r.toStart, "Stop %s, so that intact replicas lead.%s%s", b.Label(), r.stopCost(b, nil),
 		words.When(r.Metadata.OneDisk.Voting.IsNeeded(), " No controller quorum exists without it, so no leader can change until it is back."))
@@ -155,7 +155,7 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 		r.checkConditions(b, decision.Condition{Kind: decision.EndsKept})
 	}
 	why := "The leaders have all committed records, and it fetches what it lacks."
-	isOnly := func(x verdict.OwnLog) bool { return x.Broker == b && x.Standing == incident.OnlyReplica }
+	isOnly := func(x verdict.OwnLog) bool { return x.Broker == b && x.Standing == model.OnlyReplica }
 	if only := lists.Filter(r.restart.OwnLogs, isOnly); len(only) > 0 {
 		why = "It has the only replica of " + fewLogs(only) + ". What it lacks of other partitions, it fetches from their leaders."
 	}
@@ -167,12 +167,12 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 }
 
 // hasOnlyToStart reports whether the later phases would have no step but the start of one broker.
-func (r *facts) hasOnlyToStart(b incident.BrokerRef) bool {
+func (r *facts) hasOnlyToStart(b model.BrokerRef) bool {
 	x := r.restart
 	hasFolder := r.Folder.isOnDisk() || r.FolderExists
 	hasBegun := hasFolder || r.Case.Closing != nil || len(r.Exports)+len(r.plans()) > 0
 	otherWork := len(x.Hanging) + len(x.MayHang) + len(x.Blocked) + len(x.Failed) + len(r.deletedByUsers())
-	isOtherDamaged := slices.ContainsFunc(x.OwnLogs, func(l verdict.OwnLog) bool { return l.Broker != b && l.AtStart != incident.FindsIntact })
+	isOtherDamaged := slices.ContainsFunc(x.OwnLogs, func(l verdict.OwnLog) bool { return l.Broker != b && l.AtStart != model.FindsIntact })
 	hasOtherFinding := slices.ContainsFunc(x.Unrepaired, func(f finding.Finding) bool { return !check.Has(f.Code, check.ShortLog) })
 	hasWork := otherWork > 0 || isOtherDamaged || hasOtherFinding
 	isAmongOthers := len(r.Case.Seen.Brokers) > 1 && !r.Nodes.HasProcess(b)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -84,7 +84,7 @@ func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
 // but the ways that keep the offsets need the brokers stopped.
 func (r *runbook) saveStrays() {
 	remains := &r.Case.Remains
-	strays := r.notExported(remains.Topics(incident.RemovedAsStray))
+	strays := r.notExported(remains.Topics(model.RemovedAsStray))
 	if len(strays) == 0 || r.list.Has(steps.Save) || r.needsPlan() {
 		return
 	}
@@ -120,7 +120,7 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 	for _, t := range users[:min(len(users), namedTopics)] {
 		// Only the id distinguishes two topics that had the same name.
 		twice := t.TopicID != "" && slices.ContainsFunc(r.Case.Remains.Topics(), func(o verdict.TopicRemains) bool {
-			return o.Topic == t.Topic && o.TopicID != t.TopicID && o.Why != incident.RemovedByRetention
+			return o.Topic == t.Topic && o.TopicID != t.TopicID && o.Why != model.RemovedByRetention
 		})
 		if !twice || !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, t.Topic+"@") }) {
 			flags = append(flags, "--adopt", t.Topic+words.If(twice, "@"+t.TopicID, ""))

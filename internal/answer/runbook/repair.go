@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -12,7 +12,7 @@ import (
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // The files that steps write.
@@ -31,7 +31,7 @@ var repairPhase = phase{(*runbook).correctTopicIDs, (*runbook).repair}
 
 // Planned is a repair plan that has been made.
 type Planned struct {
-	Plan *repair.Plan
+	Plan *plan.Plan
 	// File is where the plan was written, or "" if it was only shown.
 	File string
 	// IsStatedApplied is set if --applied names it.
@@ -45,7 +45,7 @@ type Planned struct {
 	// Restored is set if kafsck-restore has run for the plan, and Reset if it has left no group to reset.
 	Restored, Reset bool
 	// Patches are the patches that have been written from the plan into PatchDir.
-	Patches  []repair.Patch
+	Patches  []plan.Patch
 	PatchDir string
 }
 
@@ -69,12 +69,12 @@ func (r *runbook) repairRunning() (ends bool) {
 }
 
 // changedBy returns the brokers on which a plan has actions.
-func changedBy(p *repair.Plan) []incident.BrokerRef {
-	return brokersOf(p, func(*repair.Action) bool { return true })
+func changedBy(p *plan.Plan) []model.BrokerRef {
+	return brokersOf(p, func(*plan.Action) bool { return true })
 }
 
 // brokersOf returns the brokers on which a plan has an action for which is returns true.
-func brokersOf(p *repair.Plan, is func(*repair.Action) bool) (brokers []incident.BrokerRef) {
+func brokersOf(p *plan.Plan, is func(*plan.Action) bool) (brokers []model.BrokerRef) {
 	for i := range p.Actions {
 		if id := p.Roots[p.Actions[i].Root].Broker; id != nil && is(&p.Actions[i]) {
 			brokers = verdict.Union(brokers, verdict.BrokerRefs(*id)...)
@@ -171,7 +171,7 @@ func (r *runbook) applyPlanned() {
 	case p.File == "":
 		r.plan(p.Flags)
 	case len(p.Patches) > 0:
-		r.list = append(r.list, slices.Concat(patchSteps(p.PatchDir, p.Patches), afterRepair(&repair.Done{Plan: p.Plan}, true))...)
+		r.list = append(r.list, slices.Concat(patchSteps(p.PatchDir, p.Patches), afterRepair(&plan.Done{Plan: p.Plan}, true))...)
 	case r.endOnRepeatedPlan():
 	default:
 		r.list = append(r.list, r.applyStep())
@@ -210,7 +210,7 @@ func (r *runbook) askForLeader() {
 }
 
 // historyChoice words the step that plans the truncation of diverged followers, and returns those followers.
-func historyChoice(forks []verdict.Fork) (text string, followers []incident.BrokerRef) {
+func historyChoice(forks []verdict.Fork) (text string, followers []model.BrokerRef) {
 	for _, f := range forks {
 		followers = verdict.Union(followers, verdict.BrokerRefs(f.Follower)...)
 	}
@@ -224,7 +224,7 @@ func (r *runbook) applyStep() steps.Step {
 	file := r.Planned.File
 	spared := r.spared()
 	saved := len(r.exports()) > 0 || r.exportsLater
-	isSpared := func(a *repair.Action) bool {
+	isSpared := func(a *plan.Action) bool {
 		id := p.Roots[a.Root].Broker
 		return id != nil && slices.Contains(ids(spared), *id)
 	}
@@ -233,14 +233,14 @@ func (r *runbook) applyStep() steps.Step {
 	confirmed := p.Unconfirmed()
 	unconfirmed := len(confirmed)
 	if unconfirmed < len(p.Actions) {
-		confirmed = slices.DeleteFunc(confirmed, func(a *repair.Action) bool { return a.Kind != repair.Extend && (a.Kind != repair.Truncate || !saved) })
+		confirmed = slices.DeleteFunc(confirmed, func(a *plan.Action) bool { return a.Kind != plan.Extend && (a.Kind != plan.Truncate || !saved) })
 	}
 	confirmed = slices.DeleteFunc(confirmed, isSpared)
 	skipped := unconfirmed - len(confirmed)
 	var confirm []string
 	for _, a := range confirmed {
 		byKind := len(confirmed) > namedActions || p.Inseparable() != nil
-		if len(spared) > 0 && slices.ContainsFunc(p.Actions, func(o repair.Action) bool { return o.Kind == a.Kind && isSpared(&o) }) {
+		if len(spared) > 0 && slices.ContainsFunc(p.Actions, func(o plan.Action) bool { return o.Kind == a.Kind && isSpared(&o) }) {
 			byKind = false
 		}
 		if name := words.If(byKind, string(a.Kind), a.ID); !slices.Contains(confirm, name) {
@@ -257,7 +257,7 @@ func (r *runbook) applyStep() steps.Step {
 	if skipped > 0 {
 		text += " This skips the " + words.Count(skipped, "action that needs", "actions that need") + " confirmation, unless you add --confirm with an id or a kind."
 	}
-	changed := brokersOf(p, func(a *repair.Action) bool { return !isSpared(a) })
+	changed := brokersOf(p, func(a *plan.Action) bool { return !isSpared(a) })
 	s := steps.Step{Kind: steps.Repair, Brokers: ids(changed), Title: "apply the plan", Text: text, Command: command("--in-place"), Continues: true}
 	if patches {
 		s.Command = command("--patches", r.Out(patchDir))
@@ -272,7 +272,7 @@ func (r *runbook) applyStep() steps.Step {
 		s.Task = write
 	}
 	mayBeOriginals := canChangeInputs && r.Folder.Outside // a repair in place must not change the evidence
-	if patches && mayBeOriginals && !slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.New }) {
+	if patches && mayBeOriginals && !slices.ContainsFunc(p.Roots, func(r plan.Root) bool { return r.New }) {
 		s.Instead = []steps.Alternative{{Text: "Or, if these are the brokers' own directories and not copies:", Command: command("--in-place")}}
 	}
 	return s
@@ -282,5 +282,5 @@ func (r *runbook) applyStep() steps.Step {
 func LeftRunning(s State) []int32 {
 	r := newRunbook(s)
 	down := r.downOrRepaired()
-	return ids(lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(down, b) }))
+	return ids(lists.Without(r.Case.Seen.Brokers, func(b model.BrokerRef) bool { return slices.Contains(down, b) }))
 }

@@ -6,13 +6,13 @@ import (
 
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestAStartThatAnOlderPlanHasStoredIsNotPrinted(t *testing.T) {
-	p := &repair.Plan{Paths: []string{"in"}, Steps: steps.List{{Kind: steps.Start}}}
+	p := &plan.Plan{Paths: []string{"in"}, Steps: steps.List{{Kind: steps.Start}}}
 	for _, patched := range []bool{false, true} {
-		list := afterRepair(&repair.Done{Plan: p}, patched)
+		list := afterRepair(&plan.Done{Plan: p}, patched)
 		if list.Has(steps.Start) || !list[len(list)-1].Continues {
 			t.Errorf("patched %v: %v", patched, list)
 		}
@@ -20,12 +20,12 @@ func TestAStartThatAnOlderPlanHasStoredIsNotPrinted(t *testing.T) {
 }
 
 func TestTheCheckSaysThatAllAreStoppedOnlyIfTheyAre(t *testing.T) {
-	for want, c := range map[string]repair.Continuation{
+	for want, c := range map[string]plan.Continuation{
 		"kafsck --stopped NEW-COPIES": {},
 		"kafsck NEW-COPIES":           {Running: []int32{4}},
 		"kafsck incident-1":           {Incident: "incident-1"},
 	} {
-		list := CheckAfter(&repair.Plan{AfterCrash: new(repair.AfterCrash), Continuation: &c})
+		list := CheckAfter(&plan.Plan{AfterCrash: new(plan.AfterCrash), Continuation: &c})
 		if got := list[len(list)-1].Command; got != want {
 			t.Errorf("%+v: %s, want %s", c, got, want)
 		}
@@ -43,8 +43,8 @@ func TestASparedBrokerIsNotStartedAfterThePlan(t *testing.T) {
 		"an older plan has spared it":    {nil, steps.List{{Kind: steps.Start, Brokers: []int32{1}}}, []int32{1}},
 		"an older plan has stopped both": {nil, steps.List{{Kind: steps.Start, Brokers: []int32{1, 2}}}, []int32{1, 2}},
 	} {
-		p := &repair.Plan{Steps: r.stored, Roots: []repair.Root{{Broker: new(int32(1))}, {Broker: new(int32(2))}}, Actions: []repair.Action{{Root: 0}, {Root: 1, Confirm: true}}}
-		p.Continuation = &repair.Continuation{Running: r.running}
+		p := &plan.Plan{Steps: r.stored, Roots: []plan.Root{{Broker: new(int32(1))}, {Broker: new(int32(2))}}, Actions: []plan.Action{{Root: 0}, {Root: 1, Confirm: true}}}
+		p.Continuation = &plan.Continuation{Running: r.running}
 		book := &runbook{facts: &facts{State: State{Case: new(verdict.Case)}}}
 		book.Applied = []Planned{{Plan: p}}
 		if got := ids(book.repairedBefore()); !slices.Equal(got, r.want) {

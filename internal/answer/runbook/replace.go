@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -14,7 +14,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/serverprops"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // enoughVoters is the smallest quorum that survives the loss of a node.
@@ -32,7 +32,7 @@ func (r *runbook) prepareVoters() {
 }
 
 // checkVoters returns the step that makes the configurations fit the new voters, if there are any.
-func checkVoters(q *repair.Quorum) (list steps.List) {
+func checkVoters(q *plan.Quorum) (list steps.List) {
 	var servers []string
 	for _, v := range q.Voters() {
 		servers = append(servers, serverprops.Listener(v.Endpoints[0]).Address())
@@ -53,7 +53,7 @@ func (r *runbook) replaceDead() {
 		return
 	}
 	if r.electsBest() { // those steps wait only for the partitions in which the leader matters
-		r.checkConditions(incident.BrokerRef{}, decision.Condition{Kind: decision.PartitionsLed, Except: decision.OnlyOnDead})
+		r.checkConditions(model.BrokerRef{}, decision.Condition{Kind: decision.PartitionsLed, Except: decision.OnlyOnDead})
 	}
 	var before, after string
 	first := len(r.list)
@@ -62,7 +62,7 @@ func (r *runbook) replaceDead() {
 			continue
 		}
 		r.addFormat(b)
-		r.removeLostAndFound([]incident.BrokerRef{b})
+		r.removeLostAndFound([]model.BrokerRef{b})
 		if x.DynamicQuorum && slices.Contains(x.Voters, b.ID) {
 			after = " A controller with a new disk is no voter until kafka-metadata-quorum.sh has removed and added it."
 		}
@@ -73,25 +73,25 @@ func (r *runbook) replaceDead() {
 	start := r.addStart(dead, "%sStart %s last, and %s.%s", before, r.nodes(dead), inSync, after)
 	share(r.list[first:], start.Task) // a node that is up must not be formatted again
 	for _, b := range dead {
-		if node := []incident.BrokerRef{b}; slices.Contains(r.Metadata.Quorum.Removed, b.ID) {
+		if node := []model.BrokerRef{b}; slices.Contains(r.Metadata.Quorum.Removed, b.ID) {
 			r.addVoter(node)
 		}
 	}
 }
 
-func (r *runbook) addVoter(node []incident.BrokerRef) {
+func (r *runbook) addVoter(node []model.BrokerRef) {
 	s := r.add(steps.Manual, "add the voters", node, "On %s, make it a voter again. Its server.properties must also have any client settings that the brokers require.", r.nodes(node))
 	s.Command = visible.Command(kafkacmd.AddController()...)
 	s.OnBroker = true
 }
 
 // addFormat adds the step that prepares a new disk for a dead node.
-func (r *runbook) addFormat(b incident.BrokerRef) *steps.Step {
+func (r *runbook) addFormat(b model.BrokerRef) *steps.Step {
 	x := r.restart
 	q := &r.Metadata.Quorum
-	node := []incident.BrokerRef{b}
+	node := []model.BrokerRef{b}
 	s := r.add(steps.Format, "replace the dead disk", node, "Give %s empty log directories%s.", r.nodes(node), words.If(x.ZooKeeper, "", ", and format them there"))
-	if slices.ContainsFunc(r.Case.Events(), func(e verdict.Event) bool { return e.Cause == incident.CauseLostDisks }) {
+	if slices.ContainsFunc(r.Case.Events(), func(e verdict.Event) bool { return e.Cause == model.CauseLostDisks }) {
 		s.Text += " Keep its old disk: the partitions that have lost every replica begin again at offset 0."
 	}
 	if !x.ZooKeeper {

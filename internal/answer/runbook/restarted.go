@@ -3,7 +3,7 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/base/lists"
@@ -15,7 +15,7 @@ import (
 // show them as leaders that stayed up, so the logs were judged as if a start could truncate nothing.
 func (r *runbook) stopRestarted() (ends bool) {
 	waiting := r.Nodes.Where(func(n nodes.Node) bool { return n.AwaitsQuorum && n.HasReplicas })
-	others := lists.Without(r.Case.Seen.Brokers, func(b incident.BrokerRef) bool { return slices.Contains(waiting, b) })
+	others := lists.Without(r.Case.Seen.Brokers, func(b model.BrokerRef) bool { return slices.Contains(waiting, b) })
 	isOutage := len(others) > 0 && !slices.ContainsFunc(others, r.Nodes.HasProcess) && !slices.ContainsFunc(others, r.Nodes.IsProvedRunning)
 	if r.Stopped || !isOutage || len(r.worthStopping(waiting)) == 0 {
 		return false

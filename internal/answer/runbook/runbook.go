@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/starts"
@@ -21,7 +22,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Commands writes the command lines of steps.
@@ -50,7 +51,7 @@ type Commands struct {
 	// Bundles are the brokers that were given as bundles.
 	Bundles []verdict.BundledBroker
 	// Unsure are the brokers of which neither the files, nor the lock, nor the operator show whether they run.
-	Unsure []incident.BrokerRef
+	Unsure []model.BrokerRef
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
 	LacksPartitions bool
 	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
@@ -60,7 +61,7 @@ type Commands struct {
 	// NowMs is the present time, or 0.
 	NowMs int64
 	// TryPlan, unless nil, plans the repair of some partitions without writing it. It returns nil if it cannot.
-	TryPlan func(partitions []string) *repair.Plan
+	TryPlan func(partitions []string) *plan.Plan
 	// HasEmptyFolder is set if one of those inputs looks like an empty log directory.
 	HasEmptyFolder bool
 	LostFound      LostFound
@@ -77,7 +78,7 @@ type State struct {
 	Metadata verdict.Metadata
 	// Wait is Case.Advice.Wait without the brokers that are proved to have been running.
 	Wait      verdict.Wait
-	HotCopies []incident.HotCopy
+	HotCopies []model.HotCopy
 	// Verb is the verb that is running. The steps never suggest running it again for details.
 	Verb string
 	// IsForReport is set if the report shows these steps. They are those of the verdict, whose Verb is "".
@@ -102,7 +103,7 @@ type State struct {
 
 // StateOf returns the state of open inputs, given the verdict on them.
 func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
-	controller := slices.ContainsFunc(inc.Clusters, func(cl *incident.Cluster) bool { return slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController) })
+	controller := slices.ContainsFunc(inc.Clusters, func(cl *model.Cluster) bool { return slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController) })
 	if commands.Out == nil {
 		commands.Out = func(name string) string { return name }
 	}
@@ -143,30 +144,30 @@ type runbook struct {
 	// isLeftToVerdict is set if the list ends with the verdict, before any step that can destroy a record.
 	isLeftToVerdict bool
 	// toStart are the brokers that are down or have to be.
-	toStart []incident.BrokerRef
+	toStart []model.BrokerRef
 }
 
 func newRunbook(s State) *runbook { return &runbook{facts: newFacts(s), wait: s.Wait} }
 
 // downOrRepaired returns the brokers that are down, or have to be for a repair. A dead one is left to replaceDead, even if
 // an earlier plan names it.
-func (r *runbook) downOrRepaired() []incident.BrokerRef {
+func (r *runbook) downOrRepaired() []model.BrokerRef {
 	// No partition waits for a broker whose replicas have all moved, but the statement on it holds until it has started.
 	statedDown := r.Nodes.Where(func(n nodes.Node) bool { return n.HasReplicas && n.State == nodes.Down && n.Broker.In(r.Down) })
 	brokers := verdict.Union(r.Nodes.Stopped(), slices.Concat(r.repaired(), r.repairedBefore(), statedDown)...)
 	if r.Folder.IsStillDown && len(r.Nodes.Stopped()) == 0 { // the folder waits for such a broker too
 		brokers = verdict.Union(brokers, r.Nodes.OutOfService()...)
 	}
-	return lists.Without(r.withoutRunning(brokers), func(b incident.BrokerRef) bool { return r.isDead(b.ID) })
+	return lists.Without(r.withoutRunning(brokers), func(b model.BrokerRef) bool { return r.isDead(b.ID) })
 }
 
 // withoutRunning leaves out the brokers that have a process, unless a step stops it.
-func (r *runbook) withoutRunning(brokers []incident.BrokerRef) []incident.BrokerRef {
+func (r *runbook) withoutRunning(brokers []model.BrokerRef) []model.BrokerRef {
 	stopped := r.list.Brokers(steps.Stop)
-	return lists.Without(brokers, func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) && !slices.Contains(stopped, b.ID) })
+	return lists.Without(brokers, func(b model.BrokerRef) bool { return r.Nodes.HasProcess(b) && !slices.Contains(stopped, b.ID) })
 }
 
-func (r *runbook) staysUp(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
+func (r *runbook) staysUp(b model.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
 
 func asksForFiles(s steps.Step) bool {
 	return s.Kind == steps.AddInput && s.Command == "" && !s.Question
@@ -188,14 +189,14 @@ func (r *runbook) isIncident() bool {
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	var last []verdict.OwnLog
 	if r.isOneDisk() {
-		last = r.judgement().LogsOf(incident.LastInSync)
+		last = r.judgement().LogsOf(model.LastInSync)
 	}
 	changesFiles := slices.ContainsFunc(r.list, func(s steps.Step) bool { return (s.Kind == steps.Manual || s.Kind == steps.Format) && !s.Optional })
 	onlyStarts := r.list.Has(steps.Start) && !changesFiles && len(last) == 0
 	if r.isOnOneMachine && (onlyStarts || r.list.Has(steps.Stop)) {
 		return nil
 	}
-	isRunning := func(b incident.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
+	isRunning := func(b model.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
 	brokers := lists.Without(verdict.Union(r.toStart, slices.Concat(r.wait.KeepStopped, r.wait.Holders)...), isRunning)
 	firstStart := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start })
 	hasNothingToWaitFor := firstStart < 0 && !ended && !r.list.Has(steps.Plan, steps.Save)
@@ -206,7 +207,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	if r.Case.LacksReplicas() && !r.Metadata.LoneCopy {
 		unsure = lists.Without(r.Case.Seen.Brokers, r.Nodes.SeemsToServe)
 	}
-	unsure = lists.Without(unsure, func(b incident.BrokerRef) bool { return slices.Contains(brokers, b) })
+	unsure = lists.Without(unsure, func(b model.BrokerRef) bool { return slices.Contains(brokers, b) })
 	if len(brokers) > 0 {
 		s := addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", r.nodes(brokers), words.If(r.list.Has(steps.Start, steps.Repair), "until a step says otherwise", "for now"))
 		s.Nodes = r.nodes(brokers)
@@ -226,7 +227,7 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 
 // assumedRunning returns the brokers that the first list of an incident leaves running, although their state is unknown
 // and no folder asks for it. Intact copies of all brokers give no reason to suspect that more of them are down.
-func (r *runbook) assumedRunning() []incident.BrokerRef {
+func (r *runbook) assumedRunning() []model.BrokerRef {
 	x := r.restart
 	isSuspect := len(x.Dead)+len(r.HotCopies)+len(x.Damaged)+x.UnrepairedCount > 0
 	hasBegun := r.Folder.isOnDisk() || r.list.Has(steps.Keep) || len(r.Exports)+len(r.plans()) > 0
@@ -260,11 +261,11 @@ func isCuredByStart(list steps.List) bool {
 }
 
 // add appends a step, and returns it so that the caller can complete it.
-func (r *runbook) add(kind steps.Kind, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+func (r *runbook) add(kind steps.Kind, title string, brokers []model.BrokerRef, format string, args ...any) *steps.Step {
 	return addTo(&r.list, kind, title, brokers, format, args...)
 }
 
-func addTo(list *steps.List, kind steps.Kind, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+func addTo(list *steps.List, kind steps.Kind, title string, brokers []model.BrokerRef, format string, args ...any) *steps.Step {
 	if kind == steps.Start {
 		panic("runbook: only addStart makes a start step")
 	}
@@ -275,13 +276,13 @@ func addTo(list *steps.List, kind steps.Kind, title string, brokers []incident.B
 	return s
 }
 
-func appendStep(list *steps.List, kind steps.Kind, title string, brokers []incident.BrokerRef, text string) *steps.Step {
+func appendStep(list *steps.List, kind steps.Kind, title string, brokers []model.BrokerRef, text string) *steps.Step {
 	*list = append(*list, steps.Step{Kind: kind, Title: title, Brokers: ids(brokers), Text: text})
 	return &(*list)[len(*list)-1]
 }
 
 // ids returns the ids of the brokers that have one.
-func ids(brokers []incident.BrokerRef) []int32 {
+func ids(brokers []model.BrokerRef) []int32 {
 	list := []int32{}
 	for _, b := range brokers {
 		if b.Known && !slices.Contains(list, b.ID) {

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
@@ -170,7 +171,7 @@ func TestTheGroupsAreCheckedIfNoRestoreWillDoIt(t *testing.T) {
 	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) bool {
 		c := verdict.Begin(inc, nil, finding.Warning)
 		c.Add(scenario.Partition(t, inc))
-		c.Restart.Exposure.Add(&incident.Partition{Topic: "__consumer_offsets"})
+		c.Restart.Exposure.Add(&model.Partition{Topic: "__consumer_offsets"})
 		again := func(verb string, _ ...string) string { return "kafsck " + verb }
 		list := runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: again}))
 		return slices.ContainsFunc(list, func(s steps.Step) bool { return s.Command == "kafsck groups" })

@@ -4,13 +4,14 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/repair"
+	"kafsck/repair/carve"
+	"kafsck/repair/plan"
 )
 
 // Write returns the steps for a salvage or a scan that has only displayed its result. command is the command that
@@ -21,8 +22,8 @@ func Write(text, command string) steps.List {
 
 // AfterSalvage returns the steps that check salvaged log directories and put them to use. Every replica gets the result,
 // so that Kafka may elect any. It would elect an emptied one in the ISR or ELR too, and truncate the others (KIP-966).
-func AfterSalvage(p *repair.Plan, out, commandConfig string) (list steps.List) {
-	scanned := slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.File })
+func AfterSalvage(p *plan.Plan, out, commandConfig string) (list steps.List) {
+	scanned := slices.ContainsFunc(p.Roots, func(r plan.Root) bool { return r.File })
 	for i, r := range p.Roots {
 		partitions := placedIn(p, i)
 		if !r.New || len(partitions) == 0 {
@@ -33,7 +34,7 @@ func AfterSalvage(p *repair.Plan, out, commandConfig string) (list steps.List) {
 		check.Instead = []steps.Alternative{{Text: "To use only its records, export them:", Command: OnPaths(at)("export", "--out", "records/")}}
 		list = append(list, check)
 		// A scanned log may be incomplete. If its partition is unknown, its name is only a placeholder.
-		isKnown := r.Broker != nil || slices.ContainsFunc(partitions, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic })
+		isKnown := r.Broker != nil || slices.ContainsFunc(partitions, func(x predict.ElectedPartition) bool { return x.Topic != carve.CarvedTopic })
 		if !scanned && isKnown {
 			if absent := verdict.BrokerRefs(p.Salvaged.AbsentBrokers...); len(absent) > 0 {
 				addTo(&list, steps.AddInput, "add the other replicas", absent, "The inputs lack the replicas on %s, and the next steps would drop any record that only those have. "+
@@ -54,18 +55,18 @@ func AfterSalvage(p *repair.Plan, out, commandConfig string) (list steps.List) {
 		if commandConfig != "" {
 			flags = append(flags, "--command-config", commandConfig)
 		}
-		list = append(list, verdictOnNewInputs("", &repair.Continuation{Flags: flags}, false)...)
+		list = append(list, verdictOnNewInputs("", &plan.Continuation{Flags: flags}, false)...)
 		list[len(list)-1].Text += " For ID, put the stopped brokers, such as 1,2."
 	}
 	return list
 }
 
 // placedIn returns the partitions in one of the plan's roots.
-func placedIn(p *repair.Plan, root int) (list []incident.ElectedPartition) {
+func placedIn(p *plan.Plan, root int) (list []predict.ElectedPartition) {
 	for i := range p.Salvaged.Partitions {
 		x := &p.Salvaged.Partitions[i]
 		if d, err := logdir.ParseDirName(x.Dir); x.Root == root && err == nil {
-			list = append(list, incident.ElectedPartition{Name: x.Partition, Topic: d.Topic, Number: d.Partition})
+			list = append(list, predict.ElectedPartition{Name: x.Partition, Topic: d.Topic, Number: d.Partition})
 		}
 	}
 	return list

@@ -3,13 +3,13 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // save adds a step that exports the records that a start would delete and no repair would restore. If the folder
@@ -60,7 +60,7 @@ func (r *runbook) save() (ends bool) {
 	return false
 }
 
-func (r *runbook) addExport(holders []incident.BrokerRef, text string) *steps.Step {
+func (r *runbook) addExport(holders []model.BrokerRef, text string) *steps.Step {
 	r.newExport = r.Out(lostFile)
 	s := r.add(steps.Save, saveTitle, holders, "%s", text)
 	r.runs(s, task.Export, "--lost", "--out", r.newExport)
@@ -104,5 +104,5 @@ func (r *runbook) restores() bool {
 
 // NeedsItsExport reports whether the plan truncates records that only the export made before it has.
 func (p Planned) NeedsItsExport() bool {
-	return p.Plan.Saved != "" && slices.ContainsFunc(p.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Truncate })
+	return p.Plan.Saved != "" && slices.ContainsFunc(p.Plan.Actions, func(a plan.Action) bool { return a.Kind == plan.Truncate })
 }

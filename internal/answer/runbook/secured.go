@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Secured adds the file of --command-config to the commands that connect to the cluster. The first such step
@@ -50,7 +50,7 @@ func withFile(list steps.List, file string) steps.List {
 }
 
 // securedFor is withFile for the steps after a plan. Without a file, it takes the one that the plan was made with.
-func securedFor(p *repair.Plan, list steps.List, file string) steps.List {
+func securedFor(p *plan.Plan, list steps.List, file string) steps.List {
 	if c := p.Continuation; c != nil {
 		file = cmp.Or(file, c.CommandConfig)
 	}

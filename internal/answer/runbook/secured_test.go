@@ -8,18 +8,18 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/predict"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestEachToolGetsTheClientPropertiesWhereItTakesThem(t *testing.T) {
-	elect := inOrder(preferredCommands([]preferredElection{{ElectedPartition: incident.ElectedPartition{Topic: "t"}, order: []int32{2, 1}}}, broker.Latest, inlineFile))
-	abort := abortSteps([]repair.CrashTxn{{Topic: "t", EndedBy: repair.ByOperator}}, broker.Latest, "")[0]
-	reset := resetSteps([]repair.GroupReset{{Group: "g", Topic: "t"}}, nil, inlineFile)[0]
+	elect := inOrder(preferredCommands([]preferredElection{{ElectedPartition: predict.ElectedPartition{Topic: "t"}, order: []int32{2, 1}}}, broker.Latest, inlineFile))
+	abort := abortSteps([]plan.CrashTxn{{Topic: "t", EndedBy: plan.ByOperator}}, broker.Latest, "")[0]
+	reset := resetSteps([]plan.GroupReset{{Group: "g", Topic: "t"}}, nil, inlineFile)[0]
 	build := func() steps.List {
 		return steps.List{{Command: "kafsck copies"}, {Command: elect}, abort, {Instead: []steps.Alternative{{Command: reset.Command}}}, {Command: restoreCommand("lost.jsonl")}}
 	}
@@ -44,7 +44,7 @@ func TestEachToolGetsTheClientPropertiesWhereItTakesThem(t *testing.T) {
 // Otherwise the controller writes its own min.insync.replicas for all brokers.
 func TestEligibleLeadersAreTurnedOnOnlyAfterTheMinimumIsSet(t *testing.T) {
 	r := &runbook{facts: &facts{State: State{Case: &verdict.Case{}}}, list: steps.List{{Kind: steps.Start}}}
-	r.Applied = []Planned{{Plan: &repair.Plan{Kafka: "4.4", Rebuilt: &repair.Rebuilt{}}}}
+	r.Applied = []Planned{{Plan: &plan.Plan{Kafka: "4.4", Rebuilt: &plan.Rebuilt{}}}}
 	r.startClients()
 	first, second, _ := strings.Cut(r.list[len(r.list)-1].Command, " && ")
 	if !strings.HasSuffix(first, "--entity-default --add-config min.insync.replicas=MIN-ISR") || !strings.HasSuffix(second, "eligible.leader.replicas.version=1") {
@@ -68,10 +68,10 @@ func TestOldReleasesGetTheirOwnCommands(t *testing.T) {
 
 // afterPowerCut returns a runbook whose plan leaves a hanging transaction and a reset in each partition.
 func afterPowerCut(partitions int, planFile string) *runbook {
-	after := &repair.AfterCrash{}
+	after := &plan.AfterCrash{}
 	for i := range int32(partitions) {
-		after.Transactions = append(after.Transactions, repair.CrashTxn{Topic: "t", Partition: i, ProducerID: 7, ProducerEpoch: 3, EndedBy: repair.ByOperator})
-		after.Resets = append(after.Resets, repair.GroupReset{Group: fmt.Sprint("g", i%200), Topic: "t", Partition: i})
+		after.Transactions = append(after.Transactions, plan.CrashTxn{Topic: "t", Partition: i, ProducerID: 7, ProducerEpoch: 3, EndedBy: plan.ByOperator})
+		after.Resets = append(after.Resets, plan.GroupReset{Group: fmt.Sprint("g", i%200), Topic: "t", Partition: i})
 	}
 	r := &runbook{facts: &facts{State: State{Case: &verdict.Case{}}}}
 	r.restart = &r.Case.Restart
@@ -79,7 +79,7 @@ func afterPowerCut(partitions int, planFile string) *runbook {
 	r.Out = func(name string) string { return name }
 	r.Again = OnPaths("incident-1")
 	r.Folder = &Folder{Path: "incident-1"}
-	r.Applied = []Planned{{Plan: &repair.Plan{AfterCrash: after}, File: planFile}}
+	r.Applied = []Planned{{Plan: &plan.Plan{AfterCrash: after}, File: planFile}}
 	return r
 }
 

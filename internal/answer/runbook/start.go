@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
@@ -110,7 +110,7 @@ func (r *runbook) observeStart() {
 func (r *runbook) startInOrder() {
 	x := r.restart
 	later := r.startingLast()
-	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(later, b) })
+	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b model.BrokerRef) bool { return slices.Contains(later, b) })
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
 		endsOutage := r.check() == nil || !slices.ContainsFunc(r.Case.Seen.Brokers, r.staysUp)
@@ -165,7 +165,7 @@ func (r *facts) forcedElectionText() string {
 func (r *runbook) endsPlannedStop() bool {
 	isRestored := slices.ContainsFunc(r.Exports, func(x verdict.Export) bool { return x.Restored }) ||
 		slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Restored })
-	wentDownUnasked := func(b incident.BrokerRef) bool { return r.Attempts.Count(stopOf(b)) == 0 }
+	wentDownUnasked := func(b model.BrokerRef) bool { return r.Attempts.Count(stopOf(b)) == 0 }
 	return isRestored && !slices.ContainsFunc(r.toStart, wentDownUnasked)
 }
 
@@ -194,13 +194,13 @@ func (r *runbook) controllersFirst() string {
 
 // AfterPrediction returns the steps to follow after kafsck predict start. If a start fails with the given release or
 // configuration, that must be corrected first.
-func AfterPrediction(s State, predicted []*incident.BrokerStart, effects verdict.StartEffects) (list steps.List) {
+func AfterPrediction(s State, predicted []*model.BrokerStart, effects verdict.StartEffects) (list steps.List) {
 	const again = "After the correction above, predict the start again."
 	r := newRunbook(s)
-	keepStopped := func(b *incident.BrokerStart) {
-		r.add(steps.KeepStopped, "keep stopped", []incident.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
+	keepStopped := func(b *model.BrokerStart) {
+		r.add(steps.KeepStopped, "keep stopped", []model.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
 	}
-	if i := slices.IndexFunc(predicted, func(b *incident.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
+	if i := slices.IndexFunc(predicted, func(b *model.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
 		b, flags := predicted[i], []string{"start"}
 		if b.OldestRelease.Major > 0 {
 			flags = append(flags, "--kafka", b.OldestRelease.String())
@@ -208,7 +208,7 @@ func AfterPrediction(s State, predicted []*incident.BrokerStart, effects verdict
 		keepStopped(b)
 		return r.withDecisions(append(r.list, Inspect(again, s.Again("predict", flags...))))
 	}
-	if i := slices.IndexFunc(predicted, func(b *incident.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
+	if i := slices.IndexFunc(predicted, func(b *model.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
 		keepStopped(predicted[i])
 		r.byHand(predicted[i].BlockedBy)
 		return r.withDecisions(append(r.list, Inspect(again, s.Again("predict", "start"))))

@@ -5,13 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestASeparateControllerStartsFirstAfterAnOutage(t *testing.T) {
@@ -33,7 +33,7 @@ func TestASeparateControllerStartsFirstAfterAnOutage(t *testing.T) {
 }
 
 func TestAPatchIsAppliedWhereItWasCopiedTo(t *testing.T) {
-	s := patchSteps("f/patches", []repair.Patch{{Name: "broker-1.patch", Dirs: []string{"/data"}}})[0]
+	s := patchSteps("f/patches", []plan.Patch{{Name: "broker-1.patch", Dirs: []string{"/data"}}})[0]
 	if s.File != "f/patches/broker-1.patch" || !strings.Contains(s.Text, s.File) || s.Command != "kafsck repair apply broker-1.patch /data" {
 		t.Errorf("%+v", s)
 	}
@@ -83,7 +83,7 @@ func TestFreeingSpaceEndsWithTheVerdict(t *testing.T) {
 func TestClientsThatMayRunAreNotHeldBackAfterAPlannedStop(t *testing.T) {
 	for stops, holds := range map[int]bool{0: true, 1: false} {
 		r := emptyRunbook()
-		r.Applied = []Planned{{Plan: &repair.Plan{AfterCrash: new(repair.AfterCrash)}, Restored: true}}
+		r.Applied = []Planned{{Plan: &plan.Plan{AfterCrash: new(plan.AfterCrash)}, Restored: true}}
 		r.Attempts = slices.Repeat(attempts.List{attempts.Stop(1)}, stops)
 		r.Case.Seen.Brokers = verdict.BrokerRefs(1)
 		r.toStart = r.Case.Seen.Brokers
@@ -99,9 +99,9 @@ func TestTheWaitBeforeANewDiskIsForSomethingThatHappens(t *testing.T) {
 	for secondLeader, want := range map[int32]string{1: "wait until all but 1 partition", 2: "wait until it has started"} {
 		r := emptyRunbook()
 		for _, leader := range []int32{2, secondLeader} {
-			r.Case.Add(&incident.Partition{Cluster: new(incident.Cluster), Facts: &incident.Facts{MayLead: []int32{leader}}})
+			r.Case.Add(&model.Partition{Cluster: new(model.Cluster), Facts: &model.Facts{MayLead: []int32{leader}}})
 		}
-		r.Metadata.EmptyDisks = []incident.EmptyDisk{{Broker: 2, IsNew: true}}
+		r.Metadata.EmptyDisks = []model.EmptyDisk{{Broker: 2, IsNew: true}}
 		r.toStart = verdict.BrokerRefs(1, 2)
 		r.route = starts.AllDisks
 		r.startInOrder()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -15,7 +15,7 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/task"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // endOnRepeatedPlan ends the list if the plan has the same actions as one that counts as applied. Applying it as before
@@ -38,7 +38,7 @@ func (r *runbook) endOnRepeatedPlan() (ends bool) {
 }
 
 // RepairAttempt identifies a repair by the actions of its plan.
-func RepairAttempt(p *repair.Plan) attempts.Attempt {
+func RepairAttempt(p *plan.Plan) attempts.Attempt {
 	var list []string
 	for i := range p.Actions {
 		a := &p.Actions[i]
@@ -65,7 +65,7 @@ func ExportAttempt(exports []verdict.Export) attempts.Attempt {
 
 // endOnFutileExport ends the list if the export of this run has added nothing to the earlier ones, although records are
 // still unsaved. Another one would do the same.
-func (r *runbook) endOnFutileExport(holders []incident.BrokerRef) (ends bool) {
+func (r *runbook) endOnFutileExport(holders []model.BrokerRef) (ends bool) {
 	if r.Verb != "export" || !r.exportHadNoEffect() {
 		return false
 	}
@@ -103,11 +103,11 @@ func (r *runbook) onceRenewed(text string) steps.Alternative {
 	return steps.Alternative{Text: text + " " + r.newInputs() + " Then run:", Command: r.goOn(""), Task: &task.Run{Verb: task.Verdict, Anew: true}}
 }
 
-func stopOf(b incident.BrokerRef) attempts.Attempt { return attempts.Stop(b.ID) }
+func stopOf(b model.BrokerRef) attempts.Attempt { return attempts.Stop(b.ID) }
 
 // endOnFutileStops ends the list if each of the running brokers that need a repair has been stopped in vain. A further
 // stop would have the same result.
-func (r *runbook) endOnFutileStops(brokers []incident.BrokerRef) (ends bool) {
+func (r *runbook) endOnFutileStops(brokers []model.BrokerRef) (ends bool) {
 	if len(r.worthRepairing(brokers)) > 0 {
 		return false
 	}

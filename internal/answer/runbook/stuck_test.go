@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/starts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func emptyRunbook() *runbook {
@@ -21,7 +21,7 @@ func emptyRunbook() *runbook {
 
 func TestARepeatedPlanEndsTheList(t *testing.T) {
 	plan := func(partition string) Planned {
-		return Planned{File: "plan.json", Plan: &repair.Plan{Roots: []repair.Root{{}}, Actions: []repair.Action{{Kind: repair.Extend, Partition: partition}}}}
+		return Planned{File: "plan.json", Plan: &plan.Plan{Roots: []plan.Root{{}}, Actions: []plan.Action{{Kind: plan.Extend, Partition: partition}}}}
 	}
 	for partition, repeats := range map[string]bool{"t-0": true, "t-1": false} {
 		r := emptyRunbook()
@@ -43,7 +43,7 @@ func TestAFutileExportEndsTheList(t *testing.T) {
 	for to, isFutile := range map[int64]bool{5: true, 6: false} {
 		r := emptyRunbook()
 		r.Verb = "export"
-		r.restart.ToSave = []incident.RecordRange{{Partition: "t-0", To: 9, Holders: verdict.BrokerRefs(1)}}
+		r.restart.ToSave = []model.RecordRange{{Partition: "t-0", To: 9, Holders: verdict.BrokerRefs(1)}}
 		r.Exports = []verdict.Export{export(5), export(to)}
 		r.Attempts = attempts.List{ExportAttempt(r.Exports[:1]), ExportAttempt(r.Exports)}
 		if r.save() != isFutile || r.list.Has(steps.Save) == isFutile {

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
@@ -29,7 +30,7 @@ func TestTornCopiesEndInADecision(t *testing.T) {
 	} {
 		inc := scenario.Open(t, "create 1,2 ; replica 1 e0:0..10 ; replica 2 e0:0..10", incident.Options{})
 		p := scenario.Partition(t, inc)
-		p.Undetermined = []incident.Undetermined{{Broker: p.Live()[0].Broker, From: 3, To: 4}}
+		p.Undetermined = []model.Undetermined{{Broker: p.Live()[0].Broker, From: 3, To: 4}}
 		c := verdict.Begin(inc, nil, finding.Warning)
 		c.Add(p)
 		commands := runbook.Commands{Again: runbook.OnPaths("f")}

@@ -10,15 +10,15 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
-	"kafsck/replica"
+	"kafsck/repair/plan"
+	"kafsck/replica/transactions"
 )
 
 // OpenTransactions returns the transactions that the given plans have found open. A plan knows more of their outcome
 // than the logs show afterwards.
-func OpenTransactions(plans []Planned) (list []repair.CrashTxn) {
+func OpenTransactions(plans []Planned) (list []plan.CrashTxn) {
 	for _, p := range slices.Backward(plans) { // a later plan may have ended what an earlier one left
-		var open []repair.CrashTxn
+		var open []plan.CrashTxn
 		if p.Plan.AfterCrash != nil {
 			open = p.Plan.AfterCrash.Transactions
 		} else if p.Plan.Rebuilt != nil {
@@ -30,14 +30,14 @@ func OpenTransactions(plans []Planned) (list []repair.CrashTxn) {
 }
 
 // firstOfEach keeps only the first entry for each transaction.
-func firstOfEach(list []repair.CrashTxn) []repair.CrashTxn {
+func firstOfEach(list []plan.CrashTxn) []plan.CrashTxn {
 	type place struct {
 		topic     string
 		partition int32
 		first     int64
 	}
 	seen := map[place]bool{}
-	return slices.DeleteFunc(list, func(t repair.CrashTxn) bool {
+	return slices.DeleteFunc(list, func(t plan.CrashTxn) bool {
 		at := place{t.Topic, t.Partition, t.First}
 		repeated := seen[at]
 		seen[at] = true
@@ -46,8 +46,8 @@ func firstOfEach(list []repair.CrashTxn) []repair.CrashTxn {
 }
 
 // hasCommitted reports whether a committed transaction is among those that have to be aborted.
-func hasCommitted(open []repair.CrashTxn) bool {
-	return slices.ContainsFunc(open, func(t repair.CrashTxn) bool { return t.EndedBy == repair.ByOperator && t.Committed() })
+func hasCommitted(open []plan.CrashTxn) bool {
+	return slices.ContainsFunc(open, func(t plan.CrashTxn) bool { return t.EndedBy == plan.ByOperator && t.Committed() })
 }
 
 // aborts returns the steps that end hanging transactions. It leaves the committed ones to kafsck-restore, which sends
@@ -58,21 +58,21 @@ func (r *runbook) aborts() (list steps.List, unplanned bool) {
 		open = append(open, p.Transactions...)
 	}
 	if x := r.check(); x != nil {
-		open = slices.DeleteFunc(open, func(t repair.CrashTxn) bool {
+		open = slices.DeleteFunc(open, func(t plan.CrashTxn) bool {
 			return !slices.Contains(x.Open, closing.OpenTransaction{Topic: t.Topic, Partition: t.Partition, First: t.First})
 		})
 	}
 	planned := len(open)
 	for _, h := range r.restart.Hanging {
 		if !h.Committed {
-			open = append(open, repair.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: repair.ByOperator,
+			open = append(open, plan.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: plan.ByOperator,
 				ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch, CoordinatorEpoch: h.CoordinatorEpoch})
 		}
 	}
 	open = firstOfEach(open)
 	unplanned = len(open) > planned
 	if r.restores() {
-		open = slices.DeleteFunc(open, repair.CrashTxn.Committed)
+		open = slices.DeleteFunc(open, plan.CrashTxn.Committed)
 	}
 	txns := OnPaths("FIRST-COPIES")("txns")
 	if len(r.Before) > 0 {
@@ -83,9 +83,9 @@ func (r *runbook) aborts() (list steps.List, unplanned bool) {
 
 // abortSteps returns the steps that end the transactions that would hang. txns is the command that shows them in
 // the first evidence.
-func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list steps.List) {
+func abortSteps(open []plan.CrashTxn, v broker.Version, txns string) (list steps.List) {
 	for _, t := range open {
-		if t.EndedBy != repair.ByOperator {
+		if t.EndedBy != plan.ByOperator {
 			continue
 		}
 		place := fmt.Sprintf("%s-%d at offset %d", t.Topic, t.Partition, t.First)
@@ -101,7 +101,7 @@ func abortSteps(open []repair.CrashTxn, v broker.Version, txns string) (list ste
 		s := addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.%s",
 			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later."))
 		s.Command = abort
-		if t.Outcome != "" && t.Outcome != string(replica.TransactionAborted) { // the plan has called it unknown
+		if t.Outcome != "" && t.Outcome != string(transactions.Aborted) { // the plan has called it unknown
 			s.Text += " Either it never committed, or its commit was lost."
 		}
 	}

@@ -3,7 +3,7 @@ package runbook
 import (
 	"fmt"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -13,7 +13,7 @@ import (
 
 // Unfinished describes an interrupted in-place repair, or an interrupted undo of one.
 type Unfinished struct {
-	Brokers []incident.BrokerRef // empty if the broker id is unknown
+	Brokers []model.BrokerRef // empty if the broker id is unknown
 	// Dir is the log directory. Here is set if its journal is on this machine, and false if the input is only a copy or
 	// a bundle.
 	Dir  string

@@ -3,7 +3,7 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/attempts"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -16,31 +16,31 @@ import (
 const unprovedFile = "unproved.jsonl"
 
 // unsavedUnproved returns the records whose abort or deletion no file proves, and that no export has.
-func (r *runbook) unsavedUnproved() (ranges []incident.RecordRange) {
+func (r *runbook) unsavedUnproved() (ranges []model.RecordRange) {
 	if x := r.check(); x != nil {
 		for _, g := range x.Unsaved {
-			ranges = append(ranges, incident.RecordRange{Partition: g.Partition.Name, TopicID: g.Partition.TopicID, Epochs: []int32{g.Epoch}, From: g.From, To: g.To, Records: g.Records})
+			ranges = append(ranges, model.RecordRange{Partition: g.Partition.Name, TopicID: g.Partition.TopicID, Epochs: []int32{g.Epoch}, From: g.From, To: g.To, Records: g.Records})
 		}
 	}
 	// For a transaction that only may hang, kafsck txns prints the export.
 	aborts := r.list.Has(steps.Restore) || len(r.restart.Hanging) > 0 || (r.restart.HidesUnproved && r.check() == nil)
 	if aborts && !r.Folder.FromEarlier {
-		isAccepted := func(x incident.RecordRange) bool { return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) }
+		isAccepted := func(x model.RecordRange) bool { return r.Accepts != nil && r.Accepts(parse.Topic(x.Partition)) }
 		ranges = append(ranges, lists.Without(r.restart.Unproved, isAccepted)...)
 	}
 	if len(ranges) == 0 {
 		return nil
 	}
 	saved := InAnyExport(r.Progress) // this command may have written an export after the check
-	return lists.Filter(ranges, func(x incident.RecordRange) bool { return x.To-x.From-saved.Lacks(&x) < x.Records })
+	return lists.Filter(ranges, func(x model.RecordRange) bool { return x.To-x.From-saved.Lacks(&x) < x.Records })
 }
 
 // uncollectedUnproved returns the brokers on which collect --tails can still fetch such records.
-func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
+func (r *runbook) uncollectedUnproved() []model.BrokerRef {
 	if r.Folder.FromEarlier || r.Attempts.HadNoEffect(attempts.Supplement) {
 		return nil
 	}
-	var holders []incident.BrokerRef
+	var holders []model.BrokerRef
 	if x := r.check(); x != nil {
 		for _, u := range x.Uncollected {
 			holders = verdict.Union(holders, u.Broker)
@@ -51,7 +51,7 @@ func (r *runbook) uncollectedUnproved() []incident.BrokerRef {
 			holders = verdict.Union(holders, x.Holders...)
 		}
 	}
-	return r.visits(func(v incident.Visit) bool { return v.Records && slices.Contains(holders, v.Broker) })
+	return r.visits(func(v model.Visit) bool { return v.Records && slices.Contains(holders, v.Broker) })
 }
 
 func (r *runbook) collectsUnproved() bool {

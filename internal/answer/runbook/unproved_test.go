@@ -3,7 +3,7 @@ package runbook
 import (
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/verdict"
@@ -31,12 +31,12 @@ func TestUnprovedRecordsAreCollectedBeforeARestoreCanAbortThem(t *testing.T) {
 		r.Out = func(name string) string { return name }
 		r.Bundles = []verdict.BundledBroker{{Name: "1"}, {Name: "2", Bundle: "broker-2", Dirs: []string{"/data"}}}
 		r.Case.BundleFolder = "bundles"
-		r.Case.Visits = []incident.Visit{{Broker: holders[0], Records: true}}
+		r.Case.Visits = []model.Visit{{Broker: holders[0], Records: true}}
 		if c.earlier != nil {
-			unsaved := closing.Gap{Piece: *c.earlier, Partition: &incident.Partition{Name: "t-0"}, Records: 2}
+			unsaved := closing.Gap{Piece: *c.earlier, Partition: &model.Partition{Name: "t-0"}, Records: 2}
 			r.Case.Closing = &verdict.Closing{Check: &closing.Result{Unsaved: []closing.Gap{unsaved}}}
 		}
-		r.restart.Unproved = []incident.RecordRange{{Partition: "t-0", From: 5, To: 6, Epochs: []int32{3}, Records: 1, Holders: holders, InBundle: true}}
+		r.restart.Unproved = []model.RecordRange{{Partition: "t-0", From: 5, To: 6, Epochs: []int32{3}, Records: 1, Holders: holders, InBundle: true}}
 		r.add(steps.Restore, "restore the records", nil, "Restore the records.")
 		r.saveUnprovedFirst()
 		if got := r.list[0].Command; got != c.want {

@@ -3,7 +3,7 @@ package runbook
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/nodes"
 	"kafsck/internal/answer/verdict"
@@ -38,7 +38,7 @@ func (r *runbook) referToVerdict() (ends bool) {
 // askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. Without a folder,
 // which keeps the answer, it asks only if a log shows that its broker has lost power.
 func (r *runbook) askWhoRuns() (ends bool) {
-	var unsure []incident.BrokerRef
+	var unsure []model.BrokerRef
 	if r.Folder.isOnDisk() && r.mustAskWhoRuns() {
 		unsure = r.Unsure
 	}
@@ -60,7 +60,7 @@ func (r *runbook) askWhoRuns() (ends bool) {
 }
 
 // ifDown returns the commands with which the operator says that brokers of an unknown state were down.
-func (r *facts) ifDown(unsure []incident.BrokerRef) []steps.Alternative {
+func (r *facts) ifDown(unsure []model.BrokerRef) []steps.Alternative {
 	some := steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")}
 	if len(unsure) == 1 {
 		some = r.alternative("If it was down while another broker ran:", task.Verdict, "--down", unsure[0].Name)

@@ -3,7 +3,7 @@ package starts
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
@@ -114,5 +114,5 @@ func (j *Judgement) Elected(partitions []string) []string {
 
 // Truncated returns the replicas of which the start removes records.
 func Truncated(a *verdict.Asked) []verdict.AskedReplica {
-	return slices.DeleteFunc(a.With(incident.AskedTruncates), func(x verdict.AskedReplica) bool { return x.From >= x.End })
+	return slices.DeleteFunc(a.With(model.AskedTruncates), func(x verdict.AskedReplica) bool { return x.From >= x.End })
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/formats/restorecall"
@@ -33,12 +33,12 @@ func answerOf(t *testing.T, survey, a, b string) *restorecall.Survey {
 // withDamagedLog returns a cleanly stopped broker whose a-0 has a damaged batch, and whose b-0 has 40 MiB.
 func withDamagedLog(s *restorecall.Survey) Facts {
 	f := oneDisk()
-	log := verdict.OwnLog{OwnLog: incident.OwnLog{LogDir: "one", AtStart: incident.KeepsDamage, Standing: incident.HasInSyncPeer, HasCleanMarker: true, Bytes: 90 * mebibyte}}
+	log := verdict.OwnLog{OwnLog: model.OwnLog{LogDir: "one", AtStart: model.KeepsDamage, Standing: model.HasInSyncPeer, HasCleanMarker: true, Bytes: 90 * mebibyte}}
 	log.Name = "a-0"
 	f.Case.Restart.OwnLogs = []verdict.OwnLog{log}
 	f.Case.Asked = verdict.Asked{Survey: s, Replicas: []verdict.AskedReplica{
-		{Name: "a-0", Asked: &incident.Asked{Outcome: incident.AskedFollows, State: s.Partitions["a-0"], LogDir: "one", Bytes: log.Bytes}},
-		{Name: "b-0", Asked: &incident.Asked{Outcome: incident.AskedFollows, State: s.Partitions["b-0"], LogDir: "one", Bytes: 40 * mebibyte}}}}
+		{Name: "a-0", Asked: &model.Asked{Outcome: model.AskedFollows, State: s.Partitions["a-0"], LogDir: "one", Bytes: log.Bytes}},
+		{Name: "b-0", Asked: &model.Asked{Outcome: model.AskedFollows, State: s.Partitions["b-0"], LogDir: "one", Bytes: 40 * mebibyte}}}}
 	f.Metadata.OneDisk.Survey = s
 	f.Metadata.OneDisk.RegistersAsClean = true
 	return f
@@ -81,7 +81,7 @@ func TestRepairThatDropsTheMarkerWaits(t *testing.T) {
 func TestShortLogWithAMarkerIsNotMoved(t *testing.T) {
 	for a, want := range map[string]int{`{}`: 0, `{"ISR":[1],"ELR":[2]}`: 1} {
 		f := withDamagedLog(answerOf(t, `{}`, a, `{}`))
-		f.Case.Restart.OwnLogs[0].AtStart = incident.FindsShort
+		f.Case.Restart.OwnLogs[0].AtStart = model.FindsShort
 		j := Judge(f)
 		if logs := j.Obstacles.Logs(decision.Refetch); len(j.Moved()) > 0 || len(logs) != want || j.EmptiesMarker(logs) != (want > 0) {
 			t.Errorf("%s: %+v", a, logs)

@@ -3,7 +3,7 @@ package starts
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 )
@@ -31,7 +31,7 @@ var remedies = map[decision.Obstacle]func(Facts, Obstacle, Steps) bool{
 		return !slices.ContainsFunc(f.Case.Restart.Dead, func(id int32) bool { return !slices.Contains(s.Started, id) && !slices.Contains(f.Retired, id) })
 	},
 	decision.NewDisk: func(f Facts, o Obstacle, s Steps) bool {
-		isBare := slices.ContainsFunc(f.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return o.Broker.Is(d.Broker) && len(d.Paths) > 0 })
+		isBare := slices.ContainsFunc(f.Metadata.EmptyDisks, func(d model.EmptyDisk) bool { return o.Broker.Is(d.Broker) && len(d.Paths) > 0 })
 		return !isBare || o.Broker.In(s.Formatted)
 	},
 	// Freeing space changes the files, so a start can only follow in a later list.
@@ -43,7 +43,7 @@ var ofChosenLeaders = []decision.Obstacle{decision.Filtered, decision.OlderShard
 	decision.Election, decision.Unsaved}
 
 // isHarmless reports whether the disks of a cluster show that an obstacle costs no record when some nodes start.
-func (f Facts) isHarmless(o Obstacle, nodes []incident.BrokerRef) bool {
+func (f Facts) isHarmless(o Obstacle, nodes []model.BrokerRef) bool {
 	x := &f.Case.Restart
 	switch o.Kind {
 	case decision.UnseenReplicas, decision.Comparison:
@@ -57,22 +57,22 @@ func (f Facts) isHarmless(o Obstacle, nodes []incident.BrokerRef) bool {
 	case decision.Loss, decision.Divergence: // a start can add to those only through Unsaved and Election
 		return true
 	case decision.Repair, decision.Refetch: // the election and the truncation are predicted for the log as it is
-		isConcerned := func(b incident.BrokerRef) bool { return o.Broker.Name == "" || o.Broker == b }
+		isConcerned := func(b model.BrokerRef) bool { return o.Broker.Name == "" || o.Broker == b }
 		return !slices.ContainsFunc(f.awaitingPlan(nodes), isConcerned)
 	}
 	return false
 }
 
 // awaitingPlan returns those of some nodes whose files a plan can still improve. If there is a plan, the steps apply it first.
-func (f Facts) awaitingPlan(nodes []incident.BrokerRef) []incident.BrokerRef {
+func (f Facts) awaitingPlan(nodes []model.BrokerRef) []model.BrokerRef {
 	if f.Plan != nil {
 		return nil
 	}
-	return lists.Filter(nodes, func(b incident.BrokerRef) bool { return slices.Contains(f.Case.Restart.Damaged, b) })
+	return lists.Filter(nodes, func(b model.BrokerRef) bool { return slices.Contains(f.Case.Restart.Damaged, b) })
 }
 
 // standing returns the obstacles of some nodes that are not harmless on a route of a cluster.
-func (j *Judgement) standing(route Route, nodes []incident.BrokerRef) Obstacles {
+func (j *Judgement) standing(route Route, nodes []model.BrokerRef) Obstacles {
 	own := j.Obstacles.For(nodes...)
 	if route == ChosenLeaders {
 		own = own.Without(ofChosenLeaders...)
@@ -81,7 +81,7 @@ func (j *Judgement) standing(route Route, nodes []incident.BrokerRef) Obstacles 
 }
 
 // Unremoved returns the obstacles to the start of some nodes that no step of a finished list removes.
-func (j *Judgement) Unremoved(route Route, s Steps, nodes ...incident.BrokerRef) Obstacles {
+func (j *Judgement) Unremoved(route Route, s Steps, nodes ...model.BrokerRef) Obstacles {
 	return lists.Without(j.standing(route, nodes), func(o Obstacle) bool {
 		isRemoved := remedies[o.Kind]
 		return isRemoved != nil && isRemoved(j.facts, o, s)

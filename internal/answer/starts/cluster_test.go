@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -12,11 +12,11 @@ func TestAClusterStartsOnlyIfEachObstacleIsHarmlessOrRemoved(t *testing.T) {
 	both := verdict.BrokerRefs(1, 2)
 	dead := func(f *Facts) { f.Case.Restart.Dead = []int32{3, 4} }
 	newDisks := func(f *Facts) {
-		f.Metadata.EmptyDisks = []incident.EmptyDisk{{Broker: 1, IsNew: true, Paths: []string{"a"}}, {Broker: 2, IsNew: true, Paths: []string{"b"}}}
+		f.Metadata.EmptyDisks = []model.EmptyDisk{{Broker: 1, IsNew: true, Paths: []string{"a"}}, {Broker: 2, IsNew: true, Paths: []string{"b"}}}
 	}
 	misread := func(damaged ...int32) func(*Facts) {
 		return func(f *Facts) {
-			f.Case.Restart.OwnLogs = []verdict.OwnLog{{OwnLog: incident.OwnLog{Broker: both[1], AtStart: incident.Misreads}}}
+			f.Case.Restart.OwnLogs = []verdict.OwnLog{{OwnLog: model.OwnLog{Broker: both[1], AtStart: model.Misreads}}}
 			f.Case.Restart.Damaged = verdict.BrokerRefs(damaged...)
 		}
 	}

@@ -3,7 +3,7 @@ package starts
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
@@ -18,7 +18,7 @@ func Names(logs []verdict.OwnLog) (names []string) {
 }
 
 // LogsOf returns the logs with some standing.
-func (j *Judgement) LogsOf(standing incident.Standing) []verdict.OwnLog {
+func (j *Judgement) LogsOf(standing model.Standing) []verdict.OwnLog {
 	return lists.Filter(j.facts.Case.Restart.OwnLogs, func(x verdict.OwnLog) bool { return x.Standing == standing })
 }
 
@@ -46,7 +46,7 @@ func (j *Judgement) StopConditions() []decision.Condition {
 }
 
 func (j *Judgement) partitionsLed() decision.Condition {
-	c := decision.Condition{Kind: decision.PartitionsLed, Partitions: Names(j.LogsOf(incident.LastInSync))}
+	c := decision.Condition{Kind: decision.PartitionsLed, Partitions: Names(j.LogsOf(model.LastInSync))}
 	if voting := &j.facts.Metadata.OneDisk.Voting; voting.WasNeeded() {
 		c.Nodes = voting.Fenced
 	}
@@ -55,7 +55,7 @@ func (j *Judgement) partitionsLed() decision.Condition {
 	switch {
 	case isUnknown && !mayBeShort && !j.Obstacles.Has(decision.NewDisk):
 		c.Except = decision.OnlyInSync
-	case isUnknown || len(j.LogsOf(incident.OnlyReplica)) > 0:
+	case isUnknown || len(j.LogsOf(model.OnlyReplica)) > 0:
 		c.Except = decision.OnlyReplica
 	}
 	return c
@@ -66,7 +66,7 @@ func (j *Judgement) partitionsLed() decision.Condition {
 func (j *Judgement) votersFollow() []decision.Condition {
 	voting := &j.facts.Metadata.OneDisk.Voting
 	hasForgotten := slices.ContainsFunc(j.Obstacles.Of(decision.MetadataRefetch), func(o Obstacle) bool { return !j.facts.losesOnlySnapshots(o.Finding) })
-	hasNewLog := slices.ContainsFunc(j.facts.Metadata.EmptyDisks, func(d incident.EmptyDisk) bool { return d.HadMetadata })
+	hasNewLog := slices.ContainsFunc(j.facts.Metadata.EmptyDisks, func(d model.EmptyDisk) bool { return d.HadMetadata })
 	if !voting.MayVote() || (!hasForgotten && !hasNewLog) {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (j *Judgement) ledElsewhere(moved []verdict.OwnLog) decision.Condition {
 // MayLackOldest returns the logs that have to be fetched again only if their oldest segments were deleted by hand.
 func (j *Judgement) MayLackOldest() []verdict.OwnLog {
 	return lists.Filter(j.unmoved(), func(x verdict.OwnLog) bool {
-		return x.MayLackOldest && x.Standing <= incident.HasInSyncPeer && j.facts.canCheckLeader(&x)
+		return x.MayLackOldest && x.Standing <= model.HasInSyncPeer && j.facts.canCheckLeader(&x)
 	})
 }
 
@@ -102,7 +102,7 @@ func (j *Judgement) unmoved() []verdict.OwnLog {
 }
 
 func (j *Judgement) lastCopySafe() []decision.Condition {
-	last := j.LogsOf(incident.LastInSync)
+	last := j.LogsOf(model.LastInSync)
 	if len(last) == 0 {
 		return nil
 	}

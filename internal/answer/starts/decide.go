@@ -3,7 +3,7 @@ package starts
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 )
@@ -46,13 +46,13 @@ func (f Facts) judgeAgain(old Obstacles) (l Obstacles) {
 }
 
 // Allows reports whether the steps of a route remove every obstacle to the start of some nodes.
-func (j *Judgement) Allows(route Route, nodes ...incident.BrokerRef) bool {
+func (j *Judgement) Allows(route Route, nodes ...model.BrokerRef) bool {
 	return route != NoRoute && len(j.Left(route, nodes...)) == 0
 }
 
 // Decide returns the decision on a node. route is NoRoute if its start has to wait for newer evidence, and conditions are those
 // that the steps of the route have before the start.
-func (j *Judgement) Decide(node incident.BrokerRef, route Route, conditions []decision.Condition) decision.Start {
+func (j *Judgement) Decide(node model.BrokerRef, route Route, conditions []decision.Condition) decision.Start {
 	d := decision.Start{Answer: decision.MayStart, Reasons: []decision.Reason{}, Conditions: []decision.Condition{}}
 	if node.Known {
 		d.Node = &node.ID
@@ -70,7 +70,7 @@ func (j *Judgement) Decide(node incident.BrokerRef, route Route, conditions []de
 
 // Against returns the obstacles that are the reasons of the decision on some nodes. On one disk, those that its conditions would
 // remove are no reason.
-func (j *Judgement) Against(nodes ...incident.BrokerRef) Obstacles {
+func (j *Judgement) Against(nodes ...model.BrokerRef) Obstacles {
 	own := j.Obstacles.For(nodes...)
 	if left := own.After(OneDisk); j.facts.IsOneDisk && len(left) > 0 {
 		return left
@@ -80,7 +80,7 @@ func (j *Judgement) Against(nodes ...incident.BrokerRef) Obstacles {
 
 // Weightiest returns those of Against that the other disks have not shown to be harmless. If none is left, it returns the loss
 // and the divergence, which the earlier steps are for.
-func (j *Judgement) Weightiest(nodes ...incident.BrokerRef) Obstacles {
+func (j *Judgement) Weightiest(nodes ...model.BrokerRef) Obstacles {
 	own := j.Against(nodes...)
 	if j.facts.Case.LacksReplicas() {
 		return own
@@ -92,7 +92,7 @@ func (j *Judgement) Weightiest(nodes ...incident.BrokerRef) Obstacles {
 }
 
 // reasons sums up the obstacles of a node.
-func (j *Judgement) reasons(node incident.BrokerRef) (list []decision.Reason) {
+func (j *Judgement) reasons(node model.BrokerRef) (list []decision.Reason) {
 	own := j.Against(node)
 	type key struct {
 		kind decision.Obstacle

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/metalog"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Facts are what a run knows about a start.
@@ -18,7 +18,7 @@ type Facts struct {
 	// Plan is nil if no repair was planned. The findings then say what a plan may repair.
 	Plan *Plan
 	// TryPlan, unless nil, plans the repair of some partitions without writing it. It returns nil if it cannot.
-	TryPlan func(partitions []string) *repair.Plan
+	TryPlan func(partitions []string) *plan.Plan
 	// IsOneDisk is set if the inputs are one broker of several, and nothing shows that the incident concerns the others.
 	IsOneDisk bool
 	// IsFiltered is set if only some partitions were judged.
@@ -33,7 +33,7 @@ type Facts struct {
 	// LacksDecisiveDisk is set if a broker that is not among the inputs may have the last copy of some records.
 	LacksDecisiveDisk bool
 	// UnseenSinceRebuild are the nodes with a part of rebuilt metadata that are not among the inputs.
-	UnseenSinceRebuild []incident.BrokerRef
+	UnseenSinceRebuild []model.BrokerRef
 	// HasUnkept is set if some replica lacks records that are neither kept nor exported, and HasUnexported if a leader lacks
 	// records that no export has.
 	HasUnkept, HasUnexported bool
@@ -75,28 +75,28 @@ type leftFinding struct {
 }
 
 // NewPlan indexes a plan. isApplied is set if its allowed actions have been carried out.
-func NewPlan(p *repair.Plan, isApplied bool) *Plan {
+func NewPlan(p *plan.Plan, isApplied bool) *Plan {
 	x := &Plan{IsApplied: isApplied, pending: map[string]bool{}, done: map[string]bool{}, left: map[leftKey]leftFinding{}, moves: map[string]bool{},
 		patches: map[string]bool{}, badLeaders: map[string]bool{}}
 	for _, u := range p.Unpatched {
-		x.badLeaders[u.Partition] = u.Cause == repair.LeaderDamaged
+		x.badLeaders[u.Partition] = u.Cause == plan.LeaderDamaged
 	}
 	for a := range lists.Pointers(p.Actions) {
 		if isApplied && a.Carried() {
 			x.done[a.Partition] = true
 		} else {
 			x.pending[a.Partition] = true
-			if slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return e.File == cleanMarker }) {
+			if slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == cleanMarker }) {
 				x.dropsMarker = lists.AppendNew(x.dropsMarker, a.Partition)
 			}
 		}
 		if a.FromLeader {
 			x.patches[a.Partition] = true
 		}
-		if a.Kind == repair.Refetch {
+		if a.Kind == plan.Refetch {
 			x.moves[a.Partition] = true
 		}
-		if a.Kind == repair.Refetch && a.Partition == metalog.Dir { // the quorum cures these findings, so its conditions remain
+		if a.Kind == plan.Refetch && a.Partition == metalog.Dir { // the quorum cures these findings, so its conditions remain
 			for _, code := range a.Findings {
 				x.left[leftKey{code: finding.Code(code)}] = leftFinding{isOfAny: true}
 			}
@@ -132,11 +132,11 @@ func (p *Plan) leaves(f finding.Finding) *finding.Finding {
 }
 
 // brokerOf returns the broker of a finding. It has no name if the finding has none.
-func brokerOf(f *finding.Finding) incident.BrokerRef {
+func brokerOf(f *finding.Finding) model.BrokerRef {
 	if named := verdict.BrokerNamed(f.At.Broker); len(named) > 0 {
 		return named[0]
 	}
-	return incident.BrokerRef{}
+	return model.BrokerRef{}
 }
 
 // unrepaired returns a finding that needs a repair if it gets none, and otherwise nil.

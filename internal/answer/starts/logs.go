@@ -5,7 +5,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/needs"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
@@ -18,17 +18,17 @@ import (
 // ofLog returns the obstacle to the start of a log. Its Kind is "" if there is none.
 func (f Facts) ofLog(log *verdict.OwnLog) Obstacle {
 	o := Obstacle{Broker: log.Broker, Log: log}
-	hasPeer := log.Standing <= incident.HasInSyncPeer
+	hasPeer := log.Standing <= model.HasInSyncPeer
 	undecided, unrepaired := f.faultsOf(log)
 	// With the marker of a clean shutdown, the controller takes a short log for complete.
 	passesForComplete := log.EndsEarly() && log.HasCleanMarker
-	isOnlyShort := log.AtStart <= incident.FindsShort && len(log.Faults) == 0
+	isOnlyShort := log.AtStart <= model.FindsShort && len(log.Faults) == 0
 	if passesForComplete && isOnlyShort && f.isLedElsewhere(log) { // the marker matters only in the ISR or the ELR
 		passesForComplete = f.Metadata.OneDisk.RegistersAsClean && f.mayBeElected(*log)
 		o.Log = new(*log)
 		o.Log.StaysInPlace = true
 	}
-	keepsGap := log.AtStart >= incident.KeepsHole || passesForComplete
+	keepsGap := log.AtStart >= model.KeepsHole || passesForComplete
 	// A plan with a move no longer lists the findings that it could not repair.
 	hasNoRepair := f.IsOneDisk && (unrepaired != nil || (f.Plan != nil && f.Plan.moves[log.Name]))
 	isPatched := f.isPatched(log)
@@ -92,9 +92,9 @@ func (f Facts) faultsOf(log *verdict.OwnLog) (undecided, unrepaired *finding.Fin
 
 // awaitsRepair reports whether a log that is not fetched again needs a repair which is still to come.
 func (f Facts) awaitsRepair(log *verdict.OwnLog) bool {
-	isOnlyReplica := log.Standing == incident.OnlyReplica
-	needsOwnBatches := isOnlyReplica && (log.AtStart == incident.KeepsDamage || log.DropsRecords)
-	needsRepair := log.AtStart == incident.Misreads || log.IsMisread || needsOwnBatches
+	isOnlyReplica := log.Standing == model.OnlyReplica
+	needsOwnBatches := isOnlyReplica && (log.AtStart == model.KeepsDamage || log.DropsRecords)
+	needsRepair := log.AtStart == model.Misreads || log.IsMisread || needsOwnBatches
 	if !needsRepair || f.Plan == nil {
 		return needsRepair
 	}
@@ -121,12 +121,12 @@ func (f Facts) canCheckLeader(log *verdict.OwnLog) bool {
 
 // IsLeftToStart reports whether a repair of one broker's own directories leaves a finding alone. That is so for the lost end of
 // a replicated log. The start cuts it off and fetches it again, and until then it is the proof that the log is short.
-func IsLeftToStart(p *incident.Partition, f *finding.Finding) bool {
+func IsLeftToStart(p *model.Partition, f *finding.Finding) bool {
 	isOfEnd := needs.Of(f) == needs.Start || check.Has(f.Code, check.Tail)
-	if !isOfEnd || !incident.HasUnreadReplica(p) {
+	if !isOfEnd || !model.HasUnreadReplica(p) {
 		return false
 	}
-	return slices.ContainsFunc(p.OwnLogs, func(log incident.OwnLog) bool {
+	return slices.ContainsFunc(p.OwnLogs, func(log model.OwnLog) bool {
 		return log.Broker.Name == f.At.Broker && log.IsEndCutOff && !slices.ContainsFunc(log.Faults, isInSegment)
 	})
 }

@@ -3,7 +3,7 @@ package starts
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
@@ -44,7 +44,7 @@ func (j *Judgement) NeedMarker() (partitions []string, awaited []int32) {
 	disk := &j.facts.Metadata.OneDisk
 	s := disk.Survey
 	if s == nil {
-		for _, x := range j.LogsOf(incident.LastInSync) {
+		for _, x := range j.LogsOf(model.LastInSync) {
 			if x.HasCleanMarker {
 				add(x.Name, x.OtherELR)
 			}

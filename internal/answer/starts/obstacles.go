@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
@@ -14,7 +15,7 @@ import (
 type Obstacle struct {
 	Kind decision.Obstacle
 	// Broker has no name if the obstacle concerns all nodes.
-	Broker incident.BrokerRef
+	Broker model.BrokerRef
 	// Log and Finding are nil unless it concerns one.
 	Log     *verdict.OwnLog
 	Finding *finding.Finding
@@ -37,7 +38,7 @@ func (l Obstacles) Without(kinds ...decision.Obstacle) Obstacles {
 }
 
 // For returns the obstacles that concern some brokers, or all nodes.
-func (l Obstacles) For(brokers ...incident.BrokerRef) Obstacles {
+func (l Obstacles) For(brokers ...model.BrokerRef) Obstacles {
 	return lists.Filter(l, func(o Obstacle) bool { return o.Broker.Name == "" || slices.Contains(brokers, o.Broker) })
 }
 
@@ -85,7 +86,7 @@ func (f Facts) inLogs() (l Obstacles) {
 		if o.Kind != "" {
 			l = append(l, o)
 		}
-		isListed[log.Name] = isListed[log.Name] || log.AtStart != incident.FindsIntact || o.Kind != ""
+		isListed[log.Name] = isListed[log.Name] || log.AtStart != model.FindsIntact || o.Kind != ""
 	}
 	if f.Plan == nil {
 		return l
@@ -109,7 +110,7 @@ func (f Facts) inCluster() (l Obstacles) {
 		l = append(l, Obstacle{Kind: decision.RebuiltNode, Broker: b})
 	}
 	for _, d := range x.DamagedLeaders {
-		log := &verdict.OwnLog{ElectedPartition: incident.ElectedPartition{Name: d.Partition}}
+		log := &verdict.OwnLog{ElectedPartition: predict.ElectedPartition{Name: d.Partition}}
 		l = append(l, Obstacle{Kind: decision.DamagedLeader, Broker: d.Broker, Log: log})
 	}
 	return l

@@ -5,25 +5,25 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/base/decision"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 func TestObstacleOfAPatchedLog(t *testing.T) {
-	patch := []repair.Action{{Kind: repair.TakeRange, Partition: "a-0", FromLeader: true}}
-	left := []repair.Left{{Code: string(finding.BatchCRCMismatch), Partition: "a-0"}}
+	patch := []plan.Action{{Kind: plan.TakeRange, Partition: "a-0", FromLeader: true}}
+	left := []plan.Left{{Code: string(finding.BatchCRCMismatch), Partition: "a-0"}}
 	for _, c := range []struct {
 		rule      string
-		plan      repair.Plan
+		plan      plan.Plan
 		isApplied bool
 		want      decision.Obstacle
 	}{
-		{"the patch has to be applied", repair.Plan{Actions: patch}, false, decision.Repair},
-		{"then nothing is in the way", repair.Plan{Actions: patch}, true, ""},
-		{"unless it needs a confirmation", repair.Plan{Actions: []repair.Action{{Partition: "a-0", FromLeader: true, Confirm: true}}}, true, decision.Repair},
-		{"or leaves a fault", repair.Plan{Actions: patch, Left: left}, true, decision.Refetch},
-		{"the patch of another log", repair.Plan{Actions: []repair.Action{{Partition: "b-0", FromLeader: true}}}, true, decision.Refetch},
-		{"a refused fetch", repair.Plan{Unpatched: []repair.Unpatched{{Partition: "a-0", Cause: "denied"}}}, false, decision.Refetch},
-		{"a damaged leader", repair.Plan{Unpatched: []repair.Unpatched{{Partition: "a-0", Cause: repair.LeaderDamaged}}, Left: left}, true, decision.NoIntactLeader},
+		{"the patch has to be applied", plan.Plan{Actions: patch}, false, decision.Repair},
+		{"then nothing is in the way", plan.Plan{Actions: patch}, true, ""},
+		{"unless it needs a confirmation", plan.Plan{Actions: []plan.Action{{Partition: "a-0", FromLeader: true, Confirm: true}}}, true, decision.Repair},
+		{"or leaves a fault", plan.Plan{Actions: patch, Left: left}, true, decision.Refetch},
+		{"the patch of another log", plan.Plan{Actions: []plan.Action{{Partition: "b-0", FromLeader: true}}}, true, decision.Refetch},
+		{"a refused fetch", plan.Plan{Unpatched: []plan.Unpatched{{Partition: "a-0", Cause: "denied"}}}, false, decision.Refetch},
+		{"a damaged leader", plan.Plan{Unpatched: []plan.Unpatched{{Partition: "a-0", Cause: plan.LeaderDamaged}}, Left: left}, true, decision.NoIntactLeader},
 	} {
 		f := withDamagedLog(answerOf(t, `{}`, `{}`, `{}`))
 		f.Plan = NewPlan(&c.plan, c.isApplied)

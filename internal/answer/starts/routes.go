@@ -3,7 +3,7 @@ package starts
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
 )
@@ -45,7 +45,7 @@ func (r Route) IsOfCluster() bool { return r == AllDisks || r == ChosenLeaders }
 func (l Obstacles) After(route Route) Obstacles { return l.Without(removes[route]...) }
 
 // Left returns the obstacles to the start of some nodes for which a route has no step.
-func (j *Judgement) Left(route Route, nodes ...incident.BrokerRef) Obstacles {
+func (j *Judgement) Left(route Route, nodes ...model.BrokerRef) Obstacles {
 	if !route.IsOfCluster() {
 		return j.Obstacles.For(nodes...).After(route)
 	}

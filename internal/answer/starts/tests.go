@@ -3,7 +3,7 @@ package starts
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/decision"
 	"kafsck/internal/base/lists"
@@ -68,7 +68,7 @@ func (j *Judgement) Test(c decision.Condition) Test {
 		return t
 	}
 	x := &tester{Survey: j.facts.Metadata.OneDisk.Survey, Judgement: j, isHidden: map[string]bool{}}
-	for _, r := range j.facts.Case.Asked.With(incident.AskedNotShown, incident.AskedOtherTopic) {
+	for _, r := range j.facts.Case.Asked.With(model.AskedNotShown, model.AskedOtherTopic) {
 		if r.State == nil {
 			x.isHidden[r.Name] = true
 		}

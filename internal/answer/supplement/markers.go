@@ -4,9 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // clockMarginMs allows for the different clocks of producers and brokers.
@@ -21,7 +22,7 @@ type Markers struct {
 }
 
 // Add takes note of a partition.
-func (m *Markers) Add(p *incident.Partition) {
+func (m *Markers) Add(p *model.Partition) {
 	m.cutsMs = append(m.cutsMs, TransactionsCutAt(p)...)
 	if c := WithOlderMarkers(p); c != nil {
 		unlisted := bundle.Range{Partition: p.Name, From: c.Log.LogStartOffset, To: c.Log.TransactionsFrom(), Detail: bundle.Batches}
@@ -49,12 +50,12 @@ func (m *Markers) Requests() (list []Request) {
 
 // TransactionsCutAt returns, for each loss or crash, the time from which it may have affected transactions. That is
 // before the cut if it may have separated records of the leader from their marker.
-func TransactionsCutAt(p *incident.Partition) (timesMs []int64) {
+func TransactionsCutAt(p *model.Partition) (timesMs []int64) {
 	c := transactionalLeader(p)
 	mayHide := c != nil && p.PendingCrash() == nil
 	for _, l := range p.Losses {
 		switch {
-		case l.From == nil || l.Cause == incident.CauseRecordLoss:
+		case l.From == nil || l.Cause == model.CauseRecordLoss:
 		case mayHide && mayHideRecords(c.Log, *l.From):
 			before, _ := c.Log.TimesAround(*l.From)
 			timesMs = append(timesMs, before)
@@ -72,14 +73,14 @@ func TransactionsCutAt(p *incident.Partition) (timesMs []int64) {
 }
 
 // WithOlderMarkers returns the leader's copy if its bundles list only its newest transactions, and otherwise nil.
-func WithOlderMarkers(p *incident.Partition) *incident.Copy {
+func WithOlderMarkers(p *model.Partition) *model.Copy {
 	if c := transactionalLeader(p); c != nil && c.Log.TransactionsFrom() > c.Log.LogStartOffset {
 		return c
 	}
 	return nil
 }
 
-func transactionalLeader(p *incident.Partition) *incident.Copy {
+func transactionalLeader(p *model.Partition) *model.Copy {
 	c := p.LossBaseline()
 	if !isBundled(c) || !c.Log.HasTransactions() || p.Topic == "__consumer_offsets" {
 		return nil
@@ -90,7 +91,7 @@ func transactionalLeader(p *incident.Partition) *incident.Copy {
 // mayHideRecords reports whether a log may have a transaction across an offset that it does not show as committed.
 func mayHideRecords(l *replica.Log, cut int64) bool {
 	for t, err := range l.Transactions(context.Background()) {
-		if err != nil || t.Across(cut) && t.State != replica.TransactionCommitted {
+		if err != nil || t.Across(cut) && t.State != transactions.Committed {
 			return true
 		}
 	}

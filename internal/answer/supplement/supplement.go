@@ -8,12 +8,14 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/transactions"
 )
 
 // maxBytesToRead limits a range that is requested although the recovery may not need it.
@@ -22,7 +24,7 @@ const maxBytesToRead = 1 << 30
 // Request asks the broker of a copy for a range.
 type Request struct {
 	bundle.Range
-	Copy *incident.Copy
+	Copy *model.Copy
 	// Cut is set if replicas diverge at From, so that the transactions from there on are needed too.
 	Cut bool
 	// Lost is set for records that the export needs.
@@ -31,14 +33,14 @@ type Request struct {
 
 // requests collects those of one partition.
 type requests struct {
-	p    *incident.Partition
+	p    *model.Partition
 	list []Request
 	// holders are the copies that are asked for lost records.
-	holders []*incident.Copy
+	holders []*model.Copy
 }
 
 // Of returns what the bundles of a partition lack. It leaves out what was collected before and did not match them.
-func Of(p *incident.Partition) []Request {
+func Of(p *model.Partition) []Request {
 	if !slices.ContainsFunc(p.Copies, isBundled) {
 		return nil
 	}
@@ -70,10 +72,10 @@ func Of(p *incident.Partition) []Request {
 	return r.list
 }
 
-func isBundled(c *incident.Copy) bool { return c.Readable() && c.Log.FromBundle() }
+func isBundled(c *model.Copy) bool { return c.Readable() && c.Log.FromBundle() }
 
 // add asks for a range unless the bundle has it, and returns the request or nil.
-func (r *requests) add(c *incident.Copy, from, to int64, detail bundle.Detail) *Request {
+func (r *requests) add(c *model.Copy, from, to int64, detail bundle.Detail) *Request {
 	lack := c.Log.Lacks(from, to, detail)
 	if lack == nil || lack.Anew {
 		return nil
@@ -88,7 +90,7 @@ func (r *requests) add(c *incident.Copy, from, to int64, detail bundle.Detail) *
 }
 
 // addDetail asks for the headers and hashes of the ranges that have at most limit bytes.
-func (r *requests) addDetail(ranges []incident.Undetermined, limit int64) {
+func (r *requests) addDetail(ranges []model.Undetermined, limit int64) {
 	levels := map[string]bundle.Detail{bundle.Batches.String(): bundle.Batches, bundle.Hashes.String(): bundle.Hashes}
 	for _, u := range ranges {
 		detail, isDetail := levels[u.Detail]
@@ -126,9 +128,9 @@ func (r *requests) addUnproved() {
 // addLost asks for the records of each loss from the holder that keep prefers too.
 func (r *requests) addLost() {
 	sources := keep.Sources(r.p)
-	for l := range incident.Pieces(r.p.Losses) {
+	for l := range model.Pieces(r.p.Losses) {
 		holders := keep.HoldersOf(l, sources)
-		needed := !slices.ContainsFunc(holders, func(c *incident.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
+		needed := !slices.ContainsFunc(holders, func(c *model.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
 		// Each replica was cleaned on its own, so its hashes may show that it alone has some of the records.
 		fromAll := r.p.Compacted() && (l.Estimated || r.p.ByEpochs)
 		for _, c := range holders {
@@ -159,7 +161,7 @@ func (r *requests) addReplaced() {
 func (r *requests) addTransactions() {
 	cuts := endsAfterCrashes(r.p)
 	for _, l := range r.p.Losses {
-		if l.From != nil && l.Cause != incident.CauseRecordLoss {
+		if l.From != nil && l.Cause != model.CauseRecordLoss {
 			cuts = lists.AppendNew(cuts, *l.From)
 		}
 	}
@@ -181,7 +183,7 @@ func (r *requests) addTransactions() {
 
 // endsAfterCrashes returns the offsets at which the log has continued after a crash. A marker may be missing there even
 // if no disk shows a loss.
-func endsAfterCrashes(p *incident.Partition) (ends []int64) {
+func endsAfterCrashes(p *model.Partition) (ends []int64) {
 	for _, c := range p.Crashes {
 		if !c.Pending && !c.Past && c.End != nil {
 			ends = lists.AppendNew(ends, *c.End)
@@ -190,14 +192,14 @@ func endsAfterCrashes(p *incident.Partition) (ends []int64) {
 	return ends
 }
 
-func (r *requests) addBeginnings(c *incident.Copy, cuts []int64) {
+func (r *requests) addBeginnings(c *model.Copy, cuts []int64) {
 	for t, err := range c.Log.Transactions(context.Background()) {
 		if err != nil {
 			return // the export reports it
 		}
-		hangs := slices.ContainsFunc(r.p.Hanging, func(h incident.Hanging) bool { return h.First == t.First })
-		mayHang := t.State == replica.TransactionOpen && (hangs || !c.Hot())
-		staysVisible := t.State == replica.TransactionCommitted && c == r.p.LossBaseline()
+		hangs := slices.ContainsFunc(r.p.Hanging, func(h model.Hanging) bool { return h.First == t.First })
+		mayHang := t.State == transactions.Open && (hangs || !c.Hot())
+		staysVisible := t.State == transactions.Committed && c == r.p.LossBaseline()
 		hidden := !staysVisible && slices.ContainsFunc(cuts, t.Across)
 		if mayHang || hidden {
 			r.add(c, t.First, t.Last+1, bundle.Records)
@@ -206,7 +208,7 @@ func (r *requests) addBeginnings(c *incident.Copy, cuts []int64) {
 }
 
 // addDivergence asks for what a plan needs to truncate a stopped follower, or to give it the latest values of its keys.
-func (r *requests) addDivergence(d *incident.Divergence) {
+func (r *requests) addDivergence(d *model.Divergence) {
 	if m := d.Missed; m != nil { // only the records show the keys
 		for _, s := range m.Values {
 			r.add(r.p.HolderOf(m), s.From, s.To, bundle.Records)
@@ -234,17 +236,17 @@ func (r *requests) addDivergence(d *incident.Divergence) {
 }
 
 // addHeaders asks for the headers of all batches that the first collection read. A quick one has stored them.
-func (r *requests) addHeaders(c *incident.Copy) {
+func (r *requests) addHeaders(c *model.Copy) {
 	if len(c.Log.Unread) == 0 && c.Log.Bytes <= maxBytesToRead {
 		r.add(c, 0, math.MaxInt64, bundle.Batches)
 	}
 }
 
 // addRepair asks for what a plan needs to edit a damaged log: its own headers, and the other replicas' batches at the damage.
-func (r *requests) addRepair(c *incident.Copy) {
+func (r *requests) addRepair(c *model.Copy) {
 	damaged := false
 	for _, a := range c.Log.Damage(r.p.Compacted()) {
-		isTorn := a.Kind == replica.TornTail || a.Kind == replica.ZeroTail
+		isTorn := a.Kind == anomaly.TornTail || a.Kind == anomaly.ZeroTail
 		isHole := !isTorn && 0 <= a.From && a.From < a.To
 		damaged = damaged || isHole || isTorn && !c.Hot()
 		for _, other := range r.p.ReadableLive() {

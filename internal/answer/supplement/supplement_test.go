@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
-	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // A crash can take the same marker from every replica, so that no disk shows a loss. A later abort then hides the records.
@@ -29,7 +29,7 @@ func TestTransactionAcrossACrashIsRequestedWithoutALoss(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if x.State != replica.TransactionAborted || x.First < 0 {
+			if x.State != transactions.Aborted || x.First < 0 {
 				continue
 			}
 			tried++

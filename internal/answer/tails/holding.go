@@ -3,15 +3,16 @@ package tails
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // holding describes which offsets of the newest history one copy has. The newest history is the sequence of leader
 // epochs in the replica that followed the most recent leader.
 type holding struct {
-	copy  *incident.Copy
+	copy  *model.Copy
 	spans []replica.Span // the offsets that it has intact, or that its cleaner removed
 	end   int64          // the offset after its last intact batch of the newest history
 	// compacted are the parts of spans in which the cleaner has left no batch.
@@ -26,7 +27,7 @@ type holding struct {
 	disordered bool // after unflushed it has faults that a crash cannot cause
 }
 
-func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) holding {
+func holdingOf(p *model.Partition, c *model.Copy, newest *model.Copy) holding {
 	l, h := c.Log, holding{copy: c, damaged: never}
 	if len(l.Segments) == 0 {
 		return h
@@ -54,17 +55,17 @@ func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) h
 			continue
 		}
 		switch a.Kind {
-		case replica.BadChecksum, replica.JunkBytes, replica.ZeroHole:
+		case anomaly.BadChecksum, anomaly.JunkBytes, anomaly.ZeroHole:
 			if a.Segment >= first {
 				h.damaged = min(h.damaged, damagedFrom(l, a))
 			}
-		case replica.TornTail, replica.ZeroTail:
+		case anomaly.TornTail, anomaly.ZeroTail:
 			h.torn = true
-		case replica.BaseOutOfLine, replica.EpochOutOfLine, replica.BelowSegment, replica.EmbeddedBatch:
+		case anomaly.BaseOutOfLine, anomaly.EpochOutOfLine, anomaly.BelowSegment, anomaly.EmbeddedBatch:
 			h.disordered = h.disordered || a.Segment >= first
-		case replica.Gap, replica.SegmentGap:
+		case anomaly.Gap, anomaly.SegmentGap:
 			// A segment whose end was not flushed leaves a gap too. Compaction cannot explain that gap, because it has not reached the segment yet.
-			if p.CompactedAt(a.To-1) && (a.Kind == replica.Gap || a.From < max(flushed, cleaned)) {
+			if p.CompactedAt(a.To-1) && (a.Kind == anomaly.Gap || a.From < max(flushed, cleaned)) {
 				h.compacted = spans.Append(h.compacted, replica.Span{From: a.From, To: a.To})
 				continue
 			}
@@ -80,16 +81,16 @@ func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) h
 
 // leadingGap returns the gap at the start of a log whose first segments were emptied by a crash. The log itself reports
 // only gaps between two batches.
-func leadingGap(l *replica.Log) []replica.Anomaly {
+func leadingGap(l *replica.Log) []anomaly.Anomaly {
 	for i, s := range l.Segments {
-		emptied := s.Log.Size == 0 || slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
-			return a.File == nil && a.Segment == i && a.Position == 0 && (a.Kind == replica.ZeroTail || a.Kind == replica.TornTail)
+		emptied := s.Log.Size == 0 || slices.ContainsFunc(l.Anomalies.Kept, func(a anomaly.Anomaly) bool {
+			return a.File == nil && a.Segment == i && a.Position == 0 && (a.Kind == anomaly.ZeroTail || a.Kind == anomaly.TornTail)
 		})
 		if !emptied && i == 0 {
 			break
 		}
 		if !emptied {
-			return []replica.Anomaly{{Kind: replica.SegmentGap, From: l.Segments[0].BaseOffset, To: s.BaseOffset}}
+			return []anomaly.Anomaly{{Kind: anomaly.SegmentGap, From: l.Segments[0].BaseOffset, To: s.BaseOffset}}
 		}
 	}
 	return nil
@@ -97,7 +98,7 @@ func leadingGap(l *replica.Log) []replica.Anomaly {
 
 // damagedFrom returns the first offset affected by the damage a. For damaged bytes between two consecutive offsets,
 // that is the start of their segment, unless the bytes are at the end of the log.
-func damagedFrom(l *replica.Log, a replica.Anomaly) int64 {
+func damagedFrom(l *replica.Log, a anomaly.Anomaly) int64 {
 	if a.From < 0 && a.Segment == len(l.Segments)-1 && a.Position+a.Length == l.Segments[a.Segment].Log.Size {
 		return l.LogEndOffset
 	}

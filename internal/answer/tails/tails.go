@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/copywindow"
@@ -20,7 +20,7 @@ type Extension struct {
 	// End is the offset after the last intact batch in the newest history (see holding). Longest is a copy that
 	// has that batch.
 	End     int64
-	Longest *incident.Copy
+	Longest *model.Copy
 	// HighWatermark is the highest checkpointed high watermark of the newest history. It may exceed End.
 	HighWatermark int64
 	Replicas      []Replica
@@ -30,7 +30,7 @@ type Extension struct {
 
 // Replica says what one replica lacks, and where the missing records come from.
 type Replica struct {
-	Copy *incident.Copy
+	Copy *model.Copy
 	// Obstacle says why the replica cannot be extended. It is empty if it can.
 	Obstacle Obstacle
 	// From is the first offset that the replica lacks. If it lacks none, From equals Extension.End.
@@ -46,7 +46,7 @@ type Replica struct {
 // can be taken.
 type Take struct {
 	replica.Span
-	Source *incident.Copy
+	Source *model.Copy
 }
 
 // Obstacle is a reason why a replica is not extended.
@@ -62,7 +62,7 @@ const (
 
 // Of returns the extension of a partition. It returns nil unless all in-sync replicas crashed and none of them has
 // started since.
-func Of(p *incident.Partition) *Extension {
+func Of(p *model.Partition) *Extension {
 	crash := p.PendingCrash()
 	if crash == nil || len(Running(p)) > 0 {
 		return nil
@@ -74,8 +74,8 @@ func Of(p *incident.Partition) *Extension {
 
 // OfStopped returns the extension of a partition that has not crashed, for a plan that appends batches of its own. It
 // returns nil unless all replicas are stopped and can take them.
-func OfStopped(p *incident.Partition) *Extension {
-	isRunning := func(c *incident.Copy) bool {
+func OfStopped(p *model.Partition) *Extension {
+	isRunning := func(c *model.Copy) bool {
 		isDown := c.ConfirmedDown() || (c.Disk != nil && c.Disk.Window.State == copywindow.Stopped)
 		return !isDown || c.Log.Partition.LogDir.InUse()
 	}
@@ -88,9 +88,9 @@ func OfStopped(p *incident.Partition) *Extension {
 	return nil
 }
 
-func extensionOf(p *incident.Partition) *Extension {
+func extensionOf(p *model.Partition) *Extension {
 	x := &Extension{Absent: absent(p)}
-	newest := incident.MostRecent(p.ReadableLive())
+	newest := model.MostRecent(p.ReadableLive())
 	var sources []holding
 	for _, c := range p.Copies {
 		// A segment that retention has renamed to .deleted is still a valid source. One that compaction has replaced is not.
@@ -128,10 +128,10 @@ func extensionOf(p *incident.Partition) *Extension {
 // leaveLagging excludes from the extension the replicas that were out of sync before the crash and cannot be
 // elected. Normal replication will catch them up. A replica is excluded only if no electable replica needs
 // extending, or if retention has removed the records that it needs next.
-func (x *Extension) leaveLagging(crash *incident.Crash) {
+func (x *Extension) leaveLagging(crash *model.Crash) {
 	eligible := func(r Replica) bool {
 		id := r.Copy.Broker.ID
-		return slices.Contains(crash.MayLead, id) || slices.ContainsFunc(crash.Processes, func(p incident.Process) bool { return p.Broker == id })
+		return slices.Contains(crash.MayLead, id) || slices.ContainsFunc(crash.Processes, func(p model.Process) bool { return p.Broker == id })
 	}
 	needed := slices.ContainsFunc(x.Replicas, func(r Replica) bool { return eligible(r) && r.From < x.End })
 	for i, r := range x.Replicas {
@@ -161,7 +161,7 @@ func (x *Extension) fill(r *Replica, own holding, sources []holding) {
 }
 
 // Replica returns the entry of a live copy, or nil.
-func (x *Extension) Replica(c *incident.Copy) *Replica {
+func (x *Extension) Replica(c *model.Copy) *Replica {
 	if i := slices.IndexFunc(x.Replicas, func(r Replica) bool { return r.Copy == c }); i >= 0 {
 		return &x.Replicas[i]
 	}
@@ -188,7 +188,7 @@ func (x *Extension) Complete() bool {
 // Request names records or fingerprints that must still be collected from a source broker.
 type Request struct {
 	bundle.Range
-	Source *incident.Copy
+	Source *model.Copy
 }
 
 // Requests lists what must be collected for all replicas.
@@ -221,23 +221,23 @@ func (r *Replica) Requests() (list []Request) {
 
 // Running returns the replicas whose broker is running although the partition has had no leader since the crash.
 // If the controllers crashed too, the metadata still shows every broker as running, so the files have to decide.
-func Running(p *incident.Partition) []*incident.Copy {
+func Running(p *model.Partition) []*model.Copy {
 	crash := p.PendingCrash()
-	return slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+	return slices.DeleteFunc(p.ReadableLive(), func(c *model.Copy) bool {
 		registered := crash != nil && crash.Recorded && c.Broker.Known && unfenced(p.Cluster, c.Broker.ID)
 		return c.ConfirmedDown() || !registered && !c.Log.Partition.LogDir.InUse()
 	})
 }
 
-func unfenced(cl *incident.Cluster, id int32) bool {
+func unfenced(cl *model.Cluster, id int32) bool {
 	b := cl.State.Brokers[id]
 	return b != nil && b.Events[len(b.Events)-1].Kind != kraft.Unregistered && !b.Events[len(b.Events)-1].Fenced
 }
 
-func absent(p *incident.Partition) (ids []int32) {
+func absent(p *model.Partition) (ids []int32) {
 	if last := p.Metadata.Last(); last != nil {
 		for _, id := range last.Replicas {
-			given := slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.Known && c.Broker.ID == id })
+			given := slices.ContainsFunc(p.Live(), func(c *model.Copy) bool { return c.Broker.Known && c.Broker.ID == id })
 			if !given && !slices.Contains(p.Cluster.Dead, id) {
 				ids = append(ids, id)
 			}
@@ -248,8 +248,8 @@ func absent(p *incident.Partition) (ids []int32) {
 
 // contradicted reports whether replicas have different records although their leader epochs agree. In that case
 // the epochs cannot be trusted to compare the logs.
-func contradicted(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool {
+func contradicted(p *model.Partition) bool {
+	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool {
 		return d.Kind == diff.SameEpochConflict || d.Kind == diff.ContentFork
 	})
 }

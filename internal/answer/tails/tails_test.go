@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/testing/scenario"
 	"kafsck/replica"
@@ -144,7 +145,7 @@ func TestWhatEachReplicaTakes(t *testing.T) {
 			replica 2 e0:0..8
 			replica 3 e0:0..6`,
 			&extension{End: 10, Takes: []take{{2, 8, 10, 1}, {3, 6, 10, 1}}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) *extension {
+	}.Check(t, incident.Options{}, func(p *model.Partition) *extension {
 		x := tails.Of(p)
 		if x == nil {
 			return nil
@@ -190,7 +191,7 @@ func TestWhetherAnExtensionIsNeededAndComplete(t *testing.T) {
 			state{Complete: true}},
 		{"The end is not certain while a replica cannot be extended", twoOfThree + "replica 3 e0:0..6 ; damage batch=3 field=baseoffset set=99",
 			state{}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) state {
+	}.Check(t, incident.Options{}, func(p *model.Partition) state {
 		x := tails.Of(p)
 		return state{x.CutShort(), x.Complete(), x.Absent}
 	})

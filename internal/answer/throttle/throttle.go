@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
@@ -25,7 +26,7 @@ type Command struct {
 // Commands returns the commands that set and remove a throttle on a Kafka release. A replication throttle
 // needs both a rate and replica lists (KIP-73); a move between disks needs only a rate. A rate that new writes
 // would use up is raised. If no rate would work, there are no commands.
-func Commands(p *incident.CatchupPlan, v broker.Version) (out []Command) {
+func Commands(p *predict.CatchupPlan, v broker.Version) (out []Command) {
 	enough, ok := verdict.WorkingRates(p)
 	if !ok {
 		return nil
@@ -65,7 +66,7 @@ type throttled struct {
 // returning broker is down, and a broker that is down cannot accept a setting of its own. The replica lists limit
 // the default to the right partitions. Before Kafka 3.9 a default rate has no effect, so each broker gets its own.
 // So does a broker that moves replicas between its disks, since it is running.
-func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version) (out []throttled) {
+func throttleRates(p *predict.CatchupPlan, r *predict.Rates, v broker.Version) (out []throttled) {
 	seen := map[[2]string]bool{}
 	add := func(entity, name string, rate float64) {
 		if k := [2]string{entity, name}; rate > 0 && !seen[k] {
@@ -81,7 +82,7 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 	for f := range lists.Pointers(p.Followers) {
 		switch {
 		case f.FetchBytes == 0:
-		case f.State == incident.FollowerFuture:
+		case f.State == model.FollowerFuture:
 			add(f.Follower.Name, "replica.alter.log.dirs.io.max.bytes.per.second", r.Move)
 		default:
 			var follower, leader string
@@ -101,11 +102,11 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 	return out
 }
 
-func throttleLists(p *incident.CatchupPlan, r *incident.Rates) (out []throttled) {
+func throttleLists(p *predict.CatchupPlan, r *predict.Rates) (out []throttled) {
 	type replicas struct{ leader, follower []string }
 	byTopic := map[string]*replicas{}
 	for _, f := range p.Followers {
-		if f.FetchBytes == 0 || f.State == incident.FollowerFuture || !f.Follower.Known || !f.Leader.Known {
+		if f.FetchBytes == 0 || f.State == model.FollowerFuture || !f.Follower.Known || !f.Leader.Known {
 			continue
 		}
 		x := byTopic[f.Topic]

@@ -4,18 +4,18 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
 
 // PassedOver returns the brokers whose logs end before an unclean election that made another broker the leader.
 // It returns nil if the leader's log is available, because that log shows exactly what the election dropped.
-func PassedOver(p *incident.Partition) []incident.BrokerRef {
+func PassedOver(p *model.Partition) []model.BrokerRef {
 	if p.Ruling.Judged {
 		return nil
 	}
-	var out []incident.BrokerRef
+	var out []model.BrokerRef
 	for _, c := range p.Live() {
 		if c.Err != nil || c.Log == nil || c.Log.Empty() || slices.Contains(p.Ruling.Eligible, c.Broker.ID) {
 			continue
@@ -30,25 +30,25 @@ func PassedOver(p *incident.Partition) []incident.BrokerRef {
 }
 
 // HadUncleanElection reports whether the cluster metadata contain an unclean election for p.
-func HadUncleanElection(p *incident.Partition) bool {
+func HadUncleanElection(p *model.Partition) bool {
 	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean })
 }
 
 // noEligibleCandidate reports whether a partition has no leader and every replica that has all
 // committed records is absent from the inputs.
-func noEligibleCandidate(p *incident.Partition) bool {
+func noEligibleCandidate(p *model.Partition) bool {
 	return len(p.Candidates) > 0 && len(p.Ruling.Eligible) > 0 && len(EligibleElsewhere(p)) == len(p.Ruling.Eligible)
 }
 
 // WhyUndetermined says why it is not known whether a partition has lost records.
-func WhyUndetermined(p *incident.Partition) string { return whyUndetermined(p, p.Ruling.Reason) }
+func WhyUndetermined(p *model.Partition) string { return whyUndetermined(p, p.Ruling.Reason) }
 
 // SharedWhyUndetermined is WhyUndetermined, but leaves out the partition's name if the leader's replica is
 // missing. All partitions of that leader can then be listed under one reason.
-func SharedWhyUndetermined(p *incident.Partition) string {
+func SharedWhyUndetermined(p *model.Partition) string {
 	leader := p.Ruling.Leader
 	switch {
-	case leader == nil || p.Ruling.Judged || len(p.Errors) > 0 || slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker == *leader }):
+	case leader == nil || p.Ruling.Judged || len(p.Errors) > 0 || slices.ContainsFunc(p.Live(), func(c *model.Copy) bool { return c.Broker == *leader }):
 		return WhyUndetermined(p)
 	case slices.Contains(p.Cluster.Dead, leader.ID):
 		return p.Ruling.Reason
@@ -58,7 +58,7 @@ func SharedWhyUndetermined(p *incident.Partition) string {
 	return whyUndetermined(p, "broker "+leader.Name+" is the leader, and its disk is not among the inputs")
 }
 
-func whyUndetermined(p *incident.Partition, reason string) string {
+func whyUndetermined(p *model.Partition, reason string) string {
 	for _, id := range p.Ruling.Eligible {
 		if other, ok := p.Cluster.Relabelled[id]; ok {
 			return fmt.Sprintf("the disk of broker %d has %s.id=%d in its meta.properties; correct that and run this again", id, words.If(p.Cluster.UsesZooKeeper(), "broker", "node"), other)
@@ -75,7 +75,7 @@ func whyUndetermined(p *incident.Partition, reason string) string {
 
 // AbsentBrokers returns the brokers that have a replica of p according to the metadata, but are not among the inputs.
 // It leaves out those whose disks are dead, since nobody can add them.
-func AbsentBrokers(p *incident.Partition) []int32 {
+func AbsentBrokers(p *model.Partition) []int32 {
 	if p.TopicID == "" || len(p.Changes) == 0 {
 		return nil
 	}

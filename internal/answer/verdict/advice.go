@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/replica"
 )
 
@@ -12,17 +12,17 @@ import (
 // survive.
 type Advice struct {
 	// KeepStopped are the brokers that would truncate the lost records on following one of Leaders.
-	KeepStopped, Leaders []incident.BrokerRef
+	KeepStopped, Leaders []model.BrokerRef
 	// Guess is set if a leader is only guessed. Uncertain is set if the truncation depends on the Kafka
 	// release, or on whether an epoch file is repaired first.
 	Guess, Uncertain bool
 	// ExtendFirst are the brokers that must not start before their replicas have been extended to
 	// the longest copy, after a crash of all in-sync replicas.
-	ExtendFirst []incident.BrokerRef
+	ExtendFirst []model.BrokerRef
 	// ChooseLeader means that a partition without a leader can lose records if the brokers are simply started.
 	ChooseLeader bool
 	// Save lists the files that hold lost records and that their broker is about to delete.
-	Save []incident.CopyRef
+	Save []model.CopyRef
 	// AskFor are the brokers that are not among the inputs and may hold lost records.
 	AskFor []int32
 	// Wait names missing disks that the user must add first. It takes precedence over all other
@@ -42,8 +42,8 @@ func (a *Advice) Add(o Advice) {
 }
 
 // Advise returns the advice for one partition.
-func Advise(p *incident.Partition) Advice {
-	a := Advice{Wait: WaitOf(p), ChooseLeader: slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool {
+func Advise(p *model.Partition) Advice {
+	a := Advice{Wait: WaitOf(p), ChooseLeader: slices.ContainsFunc(p.Candidates, func(c model.Candidate) bool {
 		return Loses(c) && (len(p.Ruling.MayLead) == 0 || slices.Contains(p.Ruling.MayLead, c.Leader.ID))
 	})}
 	// After a crash, replicas of different lengths are extended even if nothing proves that the extra records
@@ -53,7 +53,7 @@ func Advise(p *incident.Partition) Advice {
 			a.ExtendFirst = Union(a.ExtendFirst, c.Broker)
 		}
 	}
-	var certain []incident.BrokerRef
+	var certain []model.BrokerRef
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		if !l.Counts() {
@@ -95,11 +95,11 @@ func Advise(p *incident.Partition) Advice {
 
 // absentOutOfSync returns the replicas that are not among the inputs and have not followed the leader yet.
 // One of them may have lost records that retention or compaction has removed from the other copies.
-func absentOutOfSync(p *incident.Partition) []int32 {
+func absentOutOfSync(p *model.Partition) []int32 {
 	return slices.DeleteFunc(AbsentBrokers(p), func(id int32) bool { return slices.Contains(p.Changes[len(p.Changes)-1].ISR, id) })
 }
 
-func (a *Advice) save(files ...incident.CopyRef) {
+func (a *Advice) save(files ...model.CopyRef) {
 	for _, f := range files {
 		if !slices.Contains(a.Save, f) {
 			a.Save = append(a.Save, f)
@@ -109,7 +109,7 @@ func (a *Advice) save(files ...incident.CopyRef) {
 
 // truncates reports two things about broker b starting as a follower: whether it may drop records
 // of l, and whether it is certain to.
-func truncates(p *incident.Partition, b incident.BrokerRef, l *incident.Loss) (may, will bool) {
+func truncates(p *model.Partition, b model.BrokerRef, l *model.Loss) (may, will bool) {
 	if p.Ruling.Leader == nil || l.To == nil || b == *p.Ruling.Leader {
 		return false, false
 	}
@@ -137,7 +137,7 @@ func truncates(p *incident.Partition, b incident.BrokerRef, l *incident.Loss) (m
 	return slices.ContainsFunc(eras, drops), false
 }
 
-func liveCopy(p *incident.Partition, b incident.BrokerRef) *incident.Copy {
+func liveCopy(p *model.Partition, b model.BrokerRef) *model.Copy {
 	for _, c := range p.Live() {
 		if c.Broker == b && c.Err == nil && c.Log != nil {
 			return c

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/formats/receipt"
@@ -40,8 +40,8 @@ type Aftermath struct {
 	Unseen   Unseen
 	Skipping []receipt.Group
 	// NewDisks, Partial and Undetermined are those of Permanent as well.
-	NewDisks     []incident.EmptyDisk
-	Partial      incident.PartialCount
+	NewDisks     []model.EmptyDisk
+	Partial      model.PartialCount
 	Undetermined map[string]int
 	// Fates are those of the other records, and FatesByTopic splits them.
 	Fates        Fates
@@ -154,15 +154,15 @@ func (a *Aftermath) TopicsWith(count func(Fates) int64) []string {
 
 // BeforeKnown returns a partition as it is judged without the files of --known, apart from the losses that they show
 // to be harmless and those of past incidents.
-func BeforeKnown(p *incident.Partition) *incident.Partition {
+func BeforeKnown(p *model.Partition) *model.Partition {
 	before := *p
-	before.Known.Losses = slices.DeleteFunc(slices.Clone(p.Known.Losses), func(k incident.KnownLoss) bool { return k.Past })
+	before.Known.Losses = slices.DeleteFunc(slices.Clone(p.Known.Losses), func(k model.KnownLoss) bool { return k.Past })
 	before.Losses = before.AllLosses()
-	before.Known = incident.Known{}
+	before.Known = model.Known{}
 	before.Facts = nil
 	before.Crashes = slices.Clone(p.Crashes)
 	for i := range before.Crashes {
-		if c := &before.Crashes[i]; c.SettledBy == incident.SettledByKnown && !c.Past {
+		if c := &before.Crashes[i]; c.SettledBy == model.SettledByKnown && !c.Past {
 			c.SettledBy = ""
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/formats/restorecall"
@@ -15,7 +16,7 @@ import (
 // Asked adds up the comparisons of one broker's replicas with the running cluster. It is zero unless that has answered.
 type Asked struct {
 	Survey *restorecall.Survey
-	Broker incident.BrokerRef
+	Broker model.BrokerRef
 	// IsLocked is set if the broker runs on these very directories, and HasOtherDisks if the metadata know further ones.
 	IsLocked, HasOtherDisks bool
 	// NotOnDisk are the partitions that the cluster assigns to the broker, and that have no directory among the inputs.
@@ -30,13 +31,13 @@ type Asked struct {
 // AskedReplica is the comparison of one replica.
 type AskedReplica struct {
 	Name string
-	*incident.Asked
+	*model.Asked
 	// Moved is the folder of its newest log that kafsck repair has moved aside, or "".
 	Moved string
 }
 
 // askedOf returns the part of the answer that needs no partition.
-func askedOf(cl *incident.Cluster) (a Asked) {
+func askedOf(cl *model.Cluster) (a Asked) {
 	s := cl.Survey
 	b := cl.Broker(s.Broker)
 	a.Survey = s
@@ -77,7 +78,7 @@ func (a *Asked) TruncatedRecords() (n int64) {
 
 // Stuck returns the replicas that are behind, and have fetched nothing while kafsck watched.
 func (a *Asked) Stuck() []AskedReplica {
-	return lists.Filter(a.With(incident.AskedCatchingUp), func(x AskedReplica) bool { return x.State.StuckAt != nil })
+	return lists.Filter(a.With(model.AskedCatchingUp), func(x AskedReplica) bool { return x.State.StuckAt != nil })
 }
 
 // WithHoleInLeader returns the replicas whose leaders lack offsets within their logs.
@@ -85,7 +86,7 @@ func (a *Asked) WithHoleInLeader() []AskedReplica {
 	return lists.Filter(a.Replicas, func(x AskedReplica) bool { return len(x.LeaderLacks) > 0 })
 }
 
-func (a *Asked) add(p *incident.Partition) {
+func (a *Asked) add(p *model.Partition) {
 	if p.Asked == nil {
 		return
 	}
@@ -116,7 +117,7 @@ func notOnDisk(s *restorecall.Survey, b *logdir.Broker) []string {
 }
 
 // With returns the replicas that have one of some outcomes.
-func (a *Asked) With(outcomes ...incident.AskedOutcome) []AskedReplica {
+func (a *Asked) With(outcomes ...model.Outcome) []AskedReplica {
 	return lists.Filter(a.Replicas, func(x AskedReplica) bool { return slices.Contains(outcomes, x.Outcome) })
 }
 
@@ -141,7 +142,7 @@ func (a *Asked) IsInSync() bool {
 			assigned++
 		}
 	}
-	return len(a.With(incident.AskedSynced, incident.AskedUnassigned)) == len(a.Replicas) && len(a.With(incident.AskedSynced)) == assigned
+	return len(a.With(model.AskedSynced, model.AskedUnassigned)) == len(a.Replicas) && len(a.With(model.AskedSynced)) == assigned
 }
 
 // Throttled returns the topics that throttle the broker as a follower, each with the names of those settings.
@@ -157,13 +158,13 @@ func (a *Asked) Throttled() map[string][]string {
 
 // status returns what the answer adds to the exit code.
 func (a *Asked) status() Status {
-	return StatusOf(len(a.With(incident.AskedFollowerLonger))+len(a.Offline) > 0, a.isIncomplete())
+	return StatusOf(len(a.With(model.AskedFollowerLonger))+len(a.Offline) > 0, a.isIncomplete())
 }
 
 // isIncomplete reports whether the answer leaves a question open.
 func (a *Asked) isIncomplete() bool {
 	lacksLogs := a.IsLocked && len(a.NotOnDisk) > 0
-	isOpen := func(x AskedReplica) bool { return !x.Outcome.IsCompared() || x.Outcome == incident.AskedCatchingUp }
+	isOpen := func(x AskedReplica) bool { return !x.Outcome.IsCompared() || x.Outcome == model.AskedCatchingUp }
 	return lacksLogs || slices.ContainsFunc(a.Replicas, isOpen)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 )
 
@@ -41,7 +42,7 @@ type Case struct {
 	// Times says when the records of Gone were written, as far as that is known.
 	Times Times
 	// Partial counts the committed transactions that are visible only in part.
-	Partial incident.PartialCount
+	Partial model.PartialCount
 	// PassedOver has the unclean elections whose new leader is not among the inputs.
 	PassedOver Events
 	// UnknownEnd is set if some loss has an unknown end offset and no copy has its records.
@@ -52,17 +53,17 @@ type Case struct {
 	// LeftOut is the number of partitions whose losses the totals may lack, because their replicas could not be compared.
 	LeftOut int
 	// Visits are the brokers on which collect --tails has something to fetch, and BundleFolder is the folder to give it.
-	Visits       []incident.Visit
+	Visits       []model.Visit
 	BundleFolder string
 	// NamedLeaders are the values of --leader, which collect --tails needs to find the same losses.
 	NamedLeaders []string
 	// needsMarkers and withOlderMarkers sum up the facts of those names.
 	needsMarkers     bool
-	withOlderMarkers []incident.BrokerRef
+	withOlderMarkers []model.BrokerRef
 	// Unread is the number of paths that could not be read, including paths in partitions.
 	Unread int
 	// Stalls has the partitions whose leaders hold records back from consumers.
-	Stalls []*incident.Stall
+	Stalls []*model.Stall
 	// FailedOver is set if a leader was fenced and has followed another one since, which truncates what only it had.
 	FailedOver bool
 	// Truncated counts the records that only files of kafsck prestart have, where no leader's log can judge them.
@@ -70,13 +71,13 @@ type Case struct {
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
 	// TornBrokers are the brokers whose copies leave them undetermined.
-	TornBrokers []incident.BrokerRef
+	TornBrokers []model.BrokerRef
 	// TornFollowers is how many of those partitions are undetermined only in the copies of followers.
 	TornFollowers int
 	// NeedDetail is how many of those partitions are undetermined only because a bundle lacks detail.
 	// RequestCount is the number of collect commands that would add the detail, and Requests has the first few.
 	NeedDetail, RequestCount int
-	Requests                 []incident.Undetermined
+	Requests                 []model.Undetermined
 
 	replacements, forAcks []replacement
 	headings              headings
@@ -111,13 +112,13 @@ func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Ca
 }
 
 // Add judges a partition and counts it.
-func (c *Case) Add(p *incident.Partition) Partition {
+func (c *Case) Add(p *model.Partition) Partition {
 	v := c.Of(p)
 	c.status |= v.Status
 	c.Unread += len(p.Errors)
 	c.counts[v.Leader]++
 	if len(p.Undetermined) > 0 {
-		if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return !u.Unreadable && !u.Uncopied }) {
+		if slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return !u.Unreadable && !u.Uncopied }) {
 			c.TornCopies++
 			for _, u := range p.Undetermined {
 				c.TornBrokers = Union(c.TornBrokers, u.Broker)
@@ -153,7 +154,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.addLosses(p)
 	c.addLeftOut(p, v)
 	c.addVisits(facts)
-	if r := &p.Ruling; r.Basis == incident.LeaderByFlag && r.Leader != nil {
+	if r := &p.Ruling; r.Basis == model.LeaderByFlag && r.Leader != nil {
 		c.NamedLeaders = append(c.NamedLeaders, fmt.Sprintf("%s=%d", p.Name, r.Leader.ID))
 	}
 	c.Known.Add(p)
@@ -182,7 +183,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	return v
 }
 
-func (c *Case) addLosses(p *incident.Partition) {
+func (c *Case) addLosses(p *model.Partition) {
 	c.Uncommitted.Add(Total(p.Topic, p.Losses).Uncommitted)
 	c.faults.onset.Add(p)
 	for _, part := range Parts(p) {
@@ -198,7 +199,7 @@ func (c *Case) addLosses(p *incident.Partition) {
 			continue
 		}
 		for _, l := range part.Losses {
-			wasTruncated := l.Basis == "trace" && l.Cause != incident.CauseDamage && l.Cause != incident.CauseLostDisks
+			wasTruncated := l.Basis == "trace" && l.Cause != model.CauseDamage && l.Cause != model.CauseLostDisks
 			c.UnknownEnd = c.UnknownEnd || (wasTruncated && l.To == nil)
 			c.faults.add(p, l)
 			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
@@ -207,9 +208,9 @@ func (c *Case) addLosses(p *incident.Partition) {
 }
 
 // addLeftOut counts a partition that could not be compared, and makes lower bounds of the totals if there is one.
-func (c *Case) addLeftOut(p *incident.Partition, v Partition) {
+func (c *Case) addLeftOut(p *model.Partition, v Partition) {
 	unjudged := !p.Ruling.Judged && v.Leader == Undetermined && len(p.Losses) == 0
-	lacksDetail := slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" })
+	lacksDetail := slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return u.Collect != "" })
 	if unjudged || lacksDetail || p.KeysUncompared {
 		c.LeftOut++
 	}

@@ -2,12 +2,12 @@ package verdict
 
 import (
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/predict"
 )
 
 // WorkingRates returns throttle rates at which every replica catches up. If new writes alone would use up a rate
 // of the plan, it is raised to twice the write rate. ok is false if no rate would help.
-func WorkingRates(p *incident.CatchupPlan) (r incident.Rates, ok bool) {
+func WorkingRates(p *predict.CatchupPlan) (r predict.Rates, ok bool) {
 	r = p.Rates
 	raise := func(rate *float64, least float64) { *rate = max(*rate, 2*least) }
 	for i := range p.Brokers {
@@ -30,6 +30,6 @@ func WorkingRates(p *incident.CatchupPlan) (r incident.Rates, ok bool) {
 }
 
 // CaughtUp reports whether a broker has nothing to fetch and nothing to truncate.
-func CaughtUp(b *incident.BrokerCatchup) bool {
+func CaughtUp(b *predict.BrokerCatchup) bool {
 	return b.Replicas[broker.InSync] == b.Size() && b.Truncated == 0
 }

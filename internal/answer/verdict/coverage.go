@@ -6,6 +6,8 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
@@ -30,8 +32,8 @@ type Coverage struct {
 // CoverageOf determines the coverage from the directory listing, without reading any log.
 func CoverageOf(inc *incident.Incident) Coverage {
 	type node struct {
-		cluster *incident.Cluster
-		broker  incident.BrokerRef
+		cluster *model.Cluster
+		broker  model.BrokerRef
 	}
 	withData := map[node]bool{}
 	for _, ref := range inc.Refs() {
@@ -70,7 +72,7 @@ type Seen struct {
 	// InPart counts the partitions with a replica whose segments were not all read.
 	InPart int
 	// Brokers are the brokers that hold the live replicas.
-	Brokers []incident.BrokerRef
+	Brokers []model.BrokerRef
 	// Absent are the brokers that have replicas, but no disk among the inputs.
 	Absent []int32
 	// WithoutMetadata is set if nothing says which replicas a partition has. Lagging is set if a follower is behind.
@@ -89,22 +91,22 @@ type Seen struct {
 	KeysUncompared []string
 }
 
-func (s *Seen) add(p *incident.Partition) {
+func (s *Seen) add(p *model.Partition) {
 	s.Partitions++
 	if p.HasUnknownIdentity() {
 		s.UnknownIdentity++
 	}
-	if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Uncopied }) {
+	if slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return u.Uncopied }) {
 		s.Uncopied++
 	}
 	if p.KeysUncompared {
 		s.KeysUncompared = append(s.KeysUncompared, p.Name)
 	}
-	read := lists.Filter(p.Copies, func(c *incident.Copy) bool { return c.IsCompared() && c.Err == nil })
+	read := lists.Filter(p.Copies, func(c *model.Copy) bool { return c.IsCompared() && c.Err == nil })
 	for _, c := range read {
 		s.Brokers = Union(s.Brokers, c.Broker)
 	}
-	isRequested := slices.ContainsFunc(read, func(c *incident.Copy) bool { return c.Requested })
+	isRequested := slices.ContainsFunc(read, func(c *model.Copy) bool { return c.Requested })
 	if p.Removal != "" && !isRequested {
 		s.Removed++
 	} else {
@@ -123,11 +125,11 @@ func (s *Seen) add(p *incident.Partition) {
 	}
 	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)
 	s.WithoutMetadata = s.WithoutMetadata || lacksMetadata(p)
-	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
+	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
 }
 
-func (s *Seen) addReplicas(p *incident.Partition, read []*incident.Copy) {
-	logs := lists.Filter(read, func(c *incident.Copy) bool { return c.Log != nil && len(c.Log.Segments) > 0 })
+func (s *Seen) addReplicas(p *model.Partition, read []*model.Copy) {
+	logs := lists.Filter(read, func(c *model.Copy) bool { return c.Log != nil && len(c.Log.Segments) > 0 })
 	if len(read) > 1 {
 		s.Paired++
 	}
@@ -145,36 +147,36 @@ func (s *Seen) addReplicas(p *incident.Partition, read []*incident.Copy) {
 		s.By[Unreplicated]++
 	case !eachHasPartner(logs, haveCommonOffsets):
 		s.By[NoCommonOffset]++
-	case !eachHasPartner(logs, (*incident.Copy).IsRelatedTo):
+	case !eachHasPartner(logs, (*model.Copy).IsRelatedTo):
 		s.By[NoCommonBatch]++
 	default:
 		s.By[Compared]++
 	}
 }
 
-func lacksMetadata(p *incident.Partition) bool {
+func lacksMetadata(p *model.Partition) bool {
 	return p.Cluster == nil || (p.Cluster.State == nil && !p.Cluster.IsAlone())
 }
 
 // lacksReplica reports whether the metadata name a replica that was not read, and whose disk still exists.
-func lacksReplica(p *incident.Partition, read []*incident.Copy) bool {
+func lacksReplica(p *model.Partition, read []*model.Copy) bool {
 	last := lists.LastOrNil(p.Changes)
 	if last == nil || len(read) >= len(last.Replicas) {
 		return false
 	}
 	return slices.ContainsFunc(last.Replicas, func(id int32) bool {
-		return !slices.Contains(p.Cluster.Dead, id) && !slices.ContainsFunc(read, func(c *incident.Copy) bool { return c.Broker.Is(id) })
+		return !slices.Contains(p.Cluster.Dead, id) && !slices.ContainsFunc(read, func(c *model.Copy) bool { return c.Broker.Is(id) })
 	})
 }
 
-func eachHasPartner(logs []*incident.Copy, fits func(a, b *incident.Copy) bool) bool {
-	return !slices.ContainsFunc(logs, func(a *incident.Copy) bool {
-		return !slices.ContainsFunc(logs, func(b *incident.Copy) bool { return a != b && fits(a, b) })
+func eachHasPartner(logs []*model.Copy, fits func(a, b *model.Copy) bool) bool {
+	return !slices.ContainsFunc(logs, func(a *model.Copy) bool {
+		return !slices.ContainsFunc(logs, func(b *model.Copy) bool { return a != b && fits(a, b) })
 	})
 }
 
 // haveCommonOffsets also holds for a log without records whose end lies within the other.
-func haveCommonOffsets(a, b *incident.Copy) bool {
+func haveCommonOffsets(a, b *model.Copy) bool {
 	from := max(a.Log.LogStartOffset, b.Log.LogStartOffset)
 	to := min(a.Log.LogEndOffset, b.Log.LogEndOffset)
 	hasEmpty := a.Log.LogStartOffset == a.Log.LogEndOffset || b.Log.LogStartOffset == b.Log.LogEndOffset
@@ -192,8 +194,8 @@ type Period struct {
 }
 
 // PeriodOf returns nil if the histories were not limited.
-func PeriodOf(histories []*incident.History, window incident.HistoryOptions) *Period {
-	if window == (incident.HistoryOptions{}) {
+func PeriodOf(histories []*history.History, window history.HistoryOptions) *Period {
+	if window == (history.HistoryOptions{}) {
 		return nil
 	}
 	p := &Period{FromMs: window.FromMs, ToMs: window.ToMs}
@@ -223,7 +225,7 @@ func HistoryOf(inc *incident.Incident) (sum *History) {
 	if len(inc.Case.Brokers) == 0 && len(inc.Case.ZooKeeper) > 0 {
 		return &History{ZooKeeperOnly: true}
 	}
-	for _, h := range inc.Histories(incident.HistoryOptions{}) {
+	for _, h := range inc.Histories(history.HistoryOptions{}) {
 		if sum == nil && h.State != nil {
 			sum = new(History)
 		}

@@ -5,13 +5,14 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 )
 
 // CrashEvent is one crash of brokers, with the partitions that it left without an in-sync replica.
 type CrashEvent struct {
-	Cluster      *incident.Cluster
-	Processes    []incident.Process // by broker
+	Cluster      *model.Cluster
+	Processes    []model.Process // by broker
 	FromMs, ToMs int64
 	// Each of these flags is set if incident.Crash has it set for at least one of the partitions.
 	Pending, Recorded, MaybeRestored, AcksGiven, AcksComplete, NoticedLate bool
@@ -50,12 +51,12 @@ func (e *CrashEvent) Brokers() []int32 {
 type Crashes struct{ events []CrashEvent }
 
 // Add adds the crashes of one partition. Crashes that share a broker process are merged into one event.
-func (cs *Crashes) Add(cluster *incident.Cluster, topic, partition string, crashes []incident.Crash) {
+func (cs *Crashes) Add(cluster *model.Cluster, topic, partition string, crashes []model.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
 		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
 			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, NoticedLate: c.NoticedLate, Topics: map[string]int{}, Settled: map[string]int{}, FirstSettled: map[string]int{}}
-		isFirst := !slices.ContainsFunc(crashes[:i], func(earlier incident.Crash) bool {
+		isFirst := !slices.ContainsFunc(crashes[:i], func(earlier model.Crash) bool {
 			return !earlier.Open() && earlier.SettledBy == c.SettledBy
 		})
 		switch {
@@ -76,7 +77,7 @@ func (cs *Crashes) Add(cluster *incident.Cluster, topic, partition string, crash
 		// Build a new list rather than change the old one, which a Snapshot may be reading.
 		var rest []CrashEvent
 		for _, old := range cs.events {
-			if old.Cluster == cluster && slices.ContainsFunc(old.Processes, func(p incident.Process) bool { return slices.Contains(c.Processes, p) }) {
+			if old.Cluster == cluster && slices.ContainsFunc(old.Processes, func(p model.Process) bool { return slices.Contains(c.Processes, p) }) {
 				e.merge(&old)
 			} else {
 				rest = append(rest, old)
@@ -87,7 +88,7 @@ func (cs *Crashes) Add(cluster *incident.Cluster, topic, partition string, crash
 }
 
 func (e *CrashEvent) merge(o *CrashEvent) {
-	e.Processes = slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(e.Processes, o.Processes)), func(a, b incident.Process) int {
+	e.Processes = slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(e.Processes, o.Processes)), func(a, b model.Process) int {
 		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.BrokerEpoch, b.BrokerEpoch))
 	}))
 	e.FromMs, e.ToMs = min(e.FromMs, o.FromMs), max(e.ToMs, o.ToMs)
@@ -122,7 +123,7 @@ func (cs *Crashes) Open() bool {
 }
 
 // CrashesOf gathers the crashes in the histories of the metadata.
-func CrashesOf(histories []*incident.History) *Crashes {
+func CrashesOf(histories []*history.History) *Crashes {
 	cs := new(Crashes)
 	for _, h := range histories {
 		for _, p := range h.Partitions {
@@ -133,7 +134,7 @@ func CrashesOf(histories []*incident.History) *Crashes {
 }
 
 // shortenedByCrash reports whether two replicas differ only because a crash left them with different lengths.
-func shortenedByCrash(p *incident.Partition, d *incident.Divergence) bool {
+func shortenedByCrash(p *model.Partition, d *model.Divergence) bool {
 	return p.PendingCrash() != nil && (d.Kind == diff.MissingRange || d.Kind == diff.LeaderBehind) &&
 		d.From >= min(d.A.Log.LogEndOffset, d.B.Log.LogEndOffset)
 }

@@ -4,24 +4,24 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/kraft"
 )
 
 // findTakeovers finds the unclean elections of a partition, and the brokers whose absence led to each: the replicas that
 // were offline at that time, and the elected broker, which fell behind while it was offline.
-func findTakeovers(p *incident.Partition, f *incident.Facts) {
+func findTakeovers(p *model.Partition, f *model.Facts) {
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		if !c.Unclean || c.FromSnapshot || p.Cluster.State == nil {
 			continue
 		}
-		x := incident.Takeover{Leader: c.Leader, TimeMs: c.TimeMs}
+		x := model.Takeover{Leader: c.Leader, TimeMs: c.TimeMs}
 		for _, id := range c.Replicas {
 			if b := p.Cluster.State.Brokers[id]; b != nil {
 				since, offline := lastDowntime(b.Events, c.TimeMs)
 				if since > 0 && (offline || id == c.Leader) {
-					x.Down = append(x.Down, incident.Downtime{Broker: id, TimeMs: since})
+					x.Down = append(x.Down, model.Downtime{Broker: id, TimeMs: since})
 				}
 			}
 		}
@@ -49,12 +49,12 @@ func lastDowntime(events []kraft.BrokerEvent, untilMs int64) (sinceMs int64, off
 func IsOffline(e kraft.BrokerEvent) bool { return e.Fenced || e.Kind == kraft.Unregistered }
 
 // mergeDowntimes returns each broker once, with its earliest time, oldest first.
-func mergeDowntimes(list []incident.Downtime) (merged []incident.Downtime) {
-	slices.SortFunc(list, func(a, b incident.Downtime) int {
+func mergeDowntimes(list []model.Downtime) (merged []model.Downtime) {
+	slices.SortFunc(list, func(a, b model.Downtime) int {
 		return cmp.Or(cmp.Compare(a.TimeMs, b.TimeMs), cmp.Compare(a.Broker, b.Broker))
 	})
 	for _, x := range list {
-		if !slices.ContainsFunc(merged, func(m incident.Downtime) bool { return m.Broker == x.Broker }) {
+		if !slices.ContainsFunc(merged, func(m model.Downtime) bool { return m.Broker == x.Broker }) {
 			merged = append(merged, x)
 		}
 	}
@@ -62,9 +62,9 @@ func mergeDowntimes(list []incident.Downtime) (merged []incident.Downtime) {
 }
 
 // addTakeovers records the unclean elections of a partition, whether they lost records or not.
-func (e *Events) addTakeovers(p *incident.Partition, f *incident.Facts) {
+func (e *Events) addTakeovers(p *model.Partition, f *model.Facts) {
 	for _, x := range f.Takeovers {
-		e.Add(p.Cluster, p.Topic, p.Name, incident.CauseUnclean, &incident.Election{Leader: x.Leader, TimeMs: x.TimeMs})
+		e.Add(p.Cluster, p.Topic, p.Name, model.CauseUnclean, &model.Election{Leader: x.Leader, TimeMs: x.TimeMs})
 		e.entries[len(e.entries)-1].Down = x.Down
 	}
 }
@@ -74,7 +74,7 @@ func (c *Case) completed(events []Event) []Event {
 	all := c.takeovers.List()
 	for i := range events {
 		e := &events[i]
-		if at := slices.IndexFunc(all, e.Overlaps); at >= 0 && e.Cause == incident.CauseUnclean {
+		if at := slices.IndexFunc(all, e.Overlaps); at >= 0 && e.Cause == model.CauseUnclean {
 			e.Elected = max(e.Partitions, all[at].Partitions)
 			e.FromMs = min(e.FromMs, all[at].FromMs)
 			e.ToMs = max(e.ToMs, all[at].ToMs)

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/history"
+	"kafsck/incident/model"
 )
 
 // Elections relates the unclean elections in the metadata to the losses that the logs show.
@@ -11,19 +13,19 @@ type Elections struct {
 	// Needed names the partitions whose logs have to be read.
 	Needed map[string]bool
 	// Others holds the losses that no unclean election accounts for.
-	Others []*incident.Partition
+	Others []*model.Partition
 
-	histories map[historyKey]*incident.PartitionHistory
+	histories map[historyKey]*history.PartitionHistory
 }
 
 type historyKey struct {
-	cluster            *incident.Cluster
+	cluster            *model.Cluster
 	topicID, partition string // topicID is "" for a directory without one
 }
 
 // NewElections finds the partitions in which an unclean election may have lost records.
-func NewElections(histories []*incident.History) *Elections {
-	e := &Elections{Needed: map[string]bool{}, histories: map[historyKey]*incident.PartitionHistory{}}
+func NewElections(histories []*history.History) *Elections {
+	e := &Elections{Needed: map[string]bool{}, histories: map[historyKey]*history.PartitionHistory{}}
 	for _, h := range histories {
 		for _, p := range h.Partitions {
 			e.histories[historyKey{h.Cluster, p.TopicID(), p.Name}] = p
@@ -32,8 +34,8 @@ func NewElections(histories []*incident.History) *Elections {
 			}
 			e.histories[historyKey{h.Cluster, "", p.Name}] = p
 			lostDisks := h.DiskLoss(p) != nil && (!h.Windowed() || len(p.Unclean) > 0)
-			if lostDisks || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) ||
-				slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.Open() }) {
+			if lostDisks || slices.ContainsFunc(p.Unclean, func(u history.UncleanElection) bool { return !u.SameLeader }) ||
+				slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.Open() }) {
 				e.Needed[p.Name] = true
 			}
 		}
@@ -59,17 +61,17 @@ func (e *Elections) NeedTruncated(inc *incident.Incident, selects func(topic str
 
 // Add matches the losses of a partition with the elections in its history, and returns the
 // partition's status.
-func (e *Elections) Add(p *incident.Partition) Status {
+func (e *Elections) Add(p *model.Partition) Status {
 	status := HotCopyStatus(p)
 	h := e.histories[historyKey{p.Cluster, p.TopicID, p.Name}]
 	if h != nil {
 		h.Join(p)
 		for _, u := range h.Unclean {
-			status |= StatusOf(u.Lost == incident.LostYes || u.Lost == incident.LostMaybe,
-				u.Lost == incident.LostUnknown && (len(u.AskFor) > 0 || Unjudged(p)))
+			status |= StatusOf(u.Lost == history.LostYes || u.Lost == history.LostMaybe,
+				u.Lost == history.LostUnknown && (len(u.AskFor) > 0 || Unjudged(p)))
 		}
 	}
-	other := &incident.Partition{Name: p.Name, Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Ruling: p.Ruling}
+	other := &model.Partition{Name: p.Name, Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Ruling: p.Ruling}
 	for i := range p.Losses {
 		if l := &p.Losses[i]; l.Counts() && (h == nil || !h.Tells(l)) {
 			other.Losses = append(other.Losses, *l)
@@ -83,7 +85,7 @@ func (e *Elections) Add(p *incident.Partition) Status {
 }
 
 // MetadataStatus returns Problem if the metadata log is damaged or has a gap, or if its copies have diverged.
-func MetadataStatus(h *incident.History) Status {
+func MetadataStatus(h *history.History) Status {
 	if h.State == nil {
 		return StatusOf(len(h.Unreadable()) > 0, false)
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // eventGapMs is the longest pause between two elections of one event. The controller elects a
@@ -14,7 +14,7 @@ const eventGapMs = 60_000
 // Event groups the elections that made one broker the leader of several partitions at about the
 // same time. Losses without a known election form one event for each cause.
 type Event struct {
-	Cluster      *incident.Cluster
+	Cluster      *model.Cluster
 	Cause        string
 	Leader       int32 // -1 without a known election
 	FromMs, ToMs int64 // times of the first and last election; -1 if unknown
@@ -24,11 +24,11 @@ type Event struct {
 	// Elected counts the partitions of an unclean election, including those that lost nothing. Down are the brokers whose
 	// absence led to it, oldest first. Both are empty if the metadata do not show them.
 	Elected int
-	Down    []incident.Downtime
+	Down    []model.Downtime
 }
 
 // IsUncleanElection reports whether the event is an unclean election of a known broker.
-func (e Event) IsUncleanElection() bool { return e.Cause == incident.CauseUnclean && e.Leader >= 0 }
+func (e Event) IsUncleanElection() bool { return e.Cause == model.CauseUnclean && e.Leader >= 0 }
 
 // Events groups elections and losses into events.
 type Events struct{ entries []eventEntry }
@@ -39,7 +39,7 @@ type eventEntry struct {
 }
 
 // Add records an election in a partition, together with the records that it lost. election may be nil.
-func (e *Events) Add(cluster *incident.Cluster, topic, partition, cause string, election *incident.Election, losses ...incident.Loss) {
+func (e *Events) Add(cluster *model.Cluster, topic, partition, cause string, election *model.Election, losses ...model.Loss) {
 	x := Event{Cluster: cluster, Cause: cause, Leader: -1, FromMs: -1, ToMs: -1, Totals: Total(topic, losses)}
 	if election != nil {
 		x.Leader = election.Leader
@@ -57,10 +57,10 @@ func (e *Events) Add(cluster *incident.Cluster, topic, partition, cause string, 
 
 // addUnjudged records the latest unclean election of a partition, if it passed over a replica among the inputs and
 // the new leader's log is missing.
-func (e *Events) addUnjudged(p *incident.Partition) {
+func (e *Events) addUnjudged(p *model.Partition) {
 	for _, c := range slices.Backward(p.Changes) {
 		if c.Unclean && len(PassedOver(p)) > 0 {
-			e.Add(p.Cluster, p.Topic, p.Name, incident.CauseUnclean, &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot})
+			e.Add(p.Cluster, p.Topic, p.Name, model.CauseUnclean, &model.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot})
 			return
 		}
 	}
@@ -73,11 +73,11 @@ func (e Event) Same(o Event) bool {
 
 // AddForks records, for each pair of replicas that diverged, the first unclean election after
 // their last common epoch.
-func (e *Events) AddForks(p *incident.Partition, epochs *incident.Epochs) {
+func (e *Events) AddForks(p *model.Partition, epochs *model.Epochs) {
 	for _, pair := range epochs.Pairs {
-		i := slices.IndexFunc(epochs.Elections, func(x incident.Election) bool { return x.Unclean && x.Epoch > pair.Epoch })
+		i := slices.IndexFunc(epochs.Elections, func(x model.Election) bool { return x.Unclean && x.Epoch > pair.Epoch })
 		if pair.Parted && i >= 0 {
-			e.Add(p.Cluster, p.Topic, p.Name, incident.CauseUnclean, &epochs.Elections[i])
+			e.Add(p.Cluster, p.Topic, p.Name, model.CauseUnclean, &epochs.Elections[i])
 		}
 	}
 }
@@ -85,7 +85,7 @@ func (e *Events) AddForks(p *incident.Partition, epochs *incident.Epochs) {
 // List returns the events, the greatest loss first.
 func (e *Events) List() []Event {
 	type kind struct {
-		cluster *incident.Cluster
+		cluster *model.Cluster
 		cause   string
 		leader  int32
 	}
@@ -128,5 +128,5 @@ func (e *Events) List() []Event {
 
 // LostByUncleanElection reports whether an unclean election is among the causes of the losses.
 func (c *Case) LostByUncleanElection() bool {
-	return slices.ContainsFunc(c.Events(), func(e Event) bool { return e.Cause == incident.CauseUnclean })
+	return slices.ContainsFunc(c.Events(), func(e Event) bool { return e.Cause == model.CauseUnclean })
 }

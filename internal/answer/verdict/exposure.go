@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internaltopic"
 )
 
@@ -17,7 +17,7 @@ type Exposure struct {
 }
 
 // Add adds a partition. A crash that no start has followed is left to the plan.
-func (x *Exposure) Add(p *incident.Partition) {
+func (x *Exposure) Add(p *model.Partition) {
 	if p.Topic == internaltopic.ConsumerOffsets.String() {
 		x.groups++
 	}
@@ -61,7 +61,7 @@ func (x *Closing) WithLostRecords() (index int, found bool) {
 }
 
 // HasWorkForExport reports whether an export of lost records may have to save or describe something of a partition.
-func HasWorkForExport(p *incident.Partition) bool {
+func HasWorkForExport(p *model.Partition) bool {
 	hasLoss := len(Parts(p)) > 0 || slices.ContainsFunc(p.Candidates, Loses)
 	return hasLoss || p.OpenCrash() != nil || len(p.Hanging)+len(p.Hidden) > 0
 }

@@ -3,7 +3,7 @@ package verdict
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // Extension says whether the shorter replicas must be extended with the records of longer ones before the
@@ -15,7 +15,7 @@ type Extension struct {
 	Possible bool
 	// Running are the running brokers that prevent the extension. A plan never changes a partition while one of its
 	// brokers is running.
-	Running []incident.BrokerRef
+	Running []model.BrokerRef
 	// Blocked totals the records that are at risk in the partitions of those brokers.
 	Blocked Totals
 	// Folder is the name of the folder with the bundles, or "" if there are no bundles.
@@ -25,14 +25,14 @@ type Extension struct {
 }
 
 // BundledBroker is a broker whose input is a bundle.
-type BundledBroker incident.BundledBroker
+type BundledBroker model.BundledBroker
 
 // LacksTails reports whether collect --tails has to run on some broker before a plan can be made.
 func (x *Extension) LacksTails() bool {
 	return x.Needed && slices.ContainsFunc(x.Brokers, func(b BundledBroker) bool { return b.LacksTails })
 }
 
-func (x *Extension) add(p *incident.Partition, f *incident.Facts) {
+func (x *Extension) add(p *model.Partition, f *model.Facts) {
 	if f.Extend && len(f.Running) > 0 {
 		x.Blocked.Add(Total(p.Topic, p.Losses))
 	}
@@ -51,7 +51,7 @@ func (x *Extension) add(p *incident.Partition, f *incident.Facts) {
 
 // AwaitsExtension reports whether a crash has left a partition's replicas with different lengths. The plan that extends
 // them also resolves their differences and the resulting findings, so the verdict lists neither.
-func AwaitsExtension(p *incident.Partition) bool {
+func AwaitsExtension(p *model.Partition) bool {
 	crash := p.PendingCrash()
 	return crash != nil && (crash.Shortest != nil || p.NeedsExtension())
 }

@@ -8,7 +8,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
@@ -18,11 +18,11 @@ import (
 
 // FactsOf returns the facts of a partition. It is the only function in this package that needs open logs, so a
 // partition loaded from a shard must already contain its facts.
-func FactsOf(p *incident.Partition) *incident.Facts {
+func FactsOf(p *model.Partition) *model.Facts {
 	if p.Facts != nil {
 		return p.Facts
 	}
-	f := new(incident.Facts)
+	f := new(model.Facts)
 	if p.Cluster == nil {
 		return f
 	}
@@ -46,13 +46,13 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	findUnchecked(p, f)
 	findPeriods(p, f)
 	if len(f.Harmful)+len(p.Cluster.Dead)+len(p.Cluster.EmptyDisks) > 0 {
-		f.Voters = incident.VoterIDs(p.Cluster)
+		f.Voters = model.VoterIDs(p.Cluster)
 		f.DynamicQuorum = p.Cluster.Metadata != nil && p.Cluster.Metadata.KRaftVersion > 0
 	}
 	return f
 }
 
-func findExtension(p *incident.Partition, f *incident.Facts) {
+func findExtension(p *model.Partition, f *model.Facts) {
 	crash := p.PendingCrash()
 	if crash == nil {
 		return
@@ -76,7 +76,7 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 			continue
 		}
 		in := c.Log.Partition.Collected.LogDir.Bundle
-		b := incident.BundledBroker{Name: c.Broker.Name, Bundle: strings.TrimSuffix(in.Name, bundle.Extension)}
+		b := model.BundledBroker{Name: c.Broker.Name, Bundle: strings.TrimSuffix(in.Name, bundle.Extension)}
 		for _, d := range in.LogDirs {
 			b.Dirs = append(b.Dirs, d.Source)
 		}
@@ -86,32 +86,32 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 }
 
 // hasCounted reports whether a partition lacks records that may have been committed, under any possible leader.
-func hasCounted(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) || slices.ContainsFunc(p.Candidates, Loses)
+func hasCounted(p *model.Partition) bool {
+	return slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() }) || slices.ContainsFunc(p.Candidates, Loses)
 }
 
 // isWorthOutage reports whether some replica may have records that a possible leader lacks, and that may have been committed.
-func isWorthOutage(p *incident.Partition) bool {
+func isWorthOutage(p *model.Partition) bool {
 	hasUnread := len(p.ReadableLive()) < len(p.Live())
-	mayBeKept := func(l incident.Loss) bool {
+	mayBeKept := func(l model.Loss) bool {
 		return l.Counts() && (hasUnread || len(l.Copies)+len(l.AskFor)+len(l.MayHaveMore) > 0)
 	}
-	loses := func(c incident.Candidate) bool { return slices.ContainsFunc(c.Losses, mayBeKept) }
+	loses := func(c model.Candidate) bool { return slices.ContainsFunc(c.Losses, mayBeKept) }
 	return slices.ContainsFunc(p.Losses, mayBeKept) || slices.ContainsFunc(p.Candidates, loses)
 }
 
 // findStopped finds the replicas that are down, and the followers that stay diverged after a start. The metadata may be
 // too old to show that a follower is down, but a follower that still has records which its leader has replaced cannot
 // be running.
-func findStopped(p *incident.Partition, f *incident.Facts) {
+func findStopped(p *model.Partition, f *model.Facts) {
 	crashed := func(id int32) bool {
 		crash := p.PendingCrash()
-		return crash != nil && slices.ContainsFunc(crash.Processes, func(x incident.Process) bool { return x.Broker == id })
+		return crash != nil && slices.ContainsFunc(crash.Processes, func(x model.Process) bool { return x.Broker == id })
 	}
 	for _, c := range p.Live() {
 		down := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped || crashed(c.Broker.ID)
 		// An idle broker's files do not show that it is down, and only a running replica can be elected.
-		isFenced := !incident.MayBeRunning(p.Cluster, c.Broker.ID) && !c.Hot()
+		isFenced := !model.MayBeRunning(p.Cluster, c.Broker.ID) && !c.Hot()
 		down = down || (isFenced && NeedsUncleanElection(p))
 		for i := range p.Divergences {
 			d := &p.Divergences[i]
@@ -123,7 +123,7 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 				}
 			}
 			// A restore of lost records gives new values to the keys that the follower had compacted against them.
-			if d.B == c && followerLacksKeys(d) && !slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) {
+			if d.B == c && followerLacksKeys(d) && !slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() }) {
 				f.Forked = Union(f.Forked, c.Broker)
 			}
 		}
@@ -132,15 +132,15 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 		}
 	}
 	for _, id := range append(AbsentBrokers(p), emptyBrokers(p)...) {
-		mayHaveReturned := p.Cluster.IsAbsent(id) && incident.MayBeRunning(p.Cluster, id)
-		if crashed(id) || (!incident.IsRunning(p.Cluster, id) && !mayHaveReturned) {
+		mayHaveReturned := p.Cluster.IsAbsent(id) && model.MayBeRunning(p.Cluster, id)
+		if crashed(id) || (!model.IsRunning(p.Cluster, id) && !mayHaveReturned) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
 }
 
 // emptyBrokers returns the assigned brokers whose disks are formatted, and have not been used since.
-func emptyBrokers(p *incident.Partition) []int32 {
+func emptyBrokers(p *model.Partition) []int32 {
 	last := p.Metadata.Last()
 	if last == nil || p.Stale {
 		return nil
@@ -154,7 +154,7 @@ func emptyBrokers(p *incident.Partition) []int32 {
 
 // splitsBatch reports whether an offset is inside one of a copy's batches. A follower that truncates there drops the
 // entire batch but fetches only from that offset, which leaves a gap that Kafka never fills.
-func splitsBatch(c *incident.Copy, offset int64) bool {
+func splitsBatch(c *model.Copy, offset int64) bool {
 	defer c.Log.Release()
 	for b, err := range c.Log.Blocks(offset, offset+1) {
 		return err == nil && b.Base < offset
@@ -164,7 +164,7 @@ func splitsBatch(c *incident.Copy, offset int64) bool {
 
 // findLeaders uses the controller model to find which replicas may be elected, and the truncation model to find what
 // each election would lose.
-func findLeaders(p *incident.Partition, f *incident.Facts) {
+func findLeaders(p *model.Partition, f *model.Facts) {
 	crash, dead := p.PendingCrash(), func(id int32) bool { return slices.Contains(p.Cluster.Dead, id) }
 	var last struct{ replicas, isr []int32 }
 	ledByDead := false
@@ -193,7 +193,7 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 	waitsForDead := slices.ContainsFunc(slices.Concat(f.MayLead, f.Awaited), dead)
 	f.MayLead = slices.DeleteFunc(slices.Clone(f.MayLead), dead)
 	// If all who may lead are running, the controller has not elected them by itself, and may prefer a new, empty disk.
-	isOverdue := slices.ContainsFunc(last.replicas, dead) && !slices.ContainsFunc(f.MayLead, func(id int32) bool { return !incident.IsRunning(p.Cluster, id) })
+	isOverdue := slices.ContainsFunc(last.replicas, dead) && !slices.ContainsFunc(f.MayLead, func(id int32) bool { return !model.IsRunning(p.Cluster, id) })
 	staysLeaderless := len(f.MayLead) == 0 || (waitsForDead && crash != nil) || (isOverdue && !ledByDead)
 	if alive := lists.Without(last.replicas, dead); len(alive) > 0 && staysLeaderless {
 		f.NeedsElection, f.Awaited, f.MayLead = true, nil, sortedIDs(f.MayLead, uncleanChoices(p, alive)...)
@@ -216,7 +216,7 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 // uncleanChoices returns the replicas that an unclean election may choose, which takes the first running one of the
 // assignment. A reassignment can have put a broker first that has no directory yet. It has to start last, so the choice
 // then falls on the next one.
-func uncleanChoices(p *incident.Partition, assigned []int32) []int32 {
+func uncleanChoices(p *model.Partition, assigned []int32) []int32 {
 	if at := slices.IndexFunc(assigned, func(id int32) bool { return !lacksDirectory(p, id) }); at >= 0 {
 		return assigned[:at+1]
 	}
@@ -225,37 +225,37 @@ func uncleanChoices(p *incident.Partition, assigned []int32) []int32 {
 
 // lacksDirectory reports whether a broker among the inputs has no replica of a partition that has records. Its start
 // creates an empty one.
-func lacksDirectory(p *incident.Partition, id int32) bool {
+func lacksDirectory(p *model.Partition, id int32) bool {
 	return slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) &&
-		!slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.ID == id }) && hasRecords(p)
+		!slices.ContainsFunc(p.Live(), func(c *model.Copy) bool { return c.Broker.ID == id }) && hasRecords(p)
 }
 
-func hasRecords(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.Empty() })
+func hasRecords(p *model.Partition) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return !c.Log.Empty() })
 }
 
 // lacksCommitted reports whether a broker's replica ends below the high watermark of any replica.
-func lacksCommitted(p *incident.Partition, id int32) bool {
+func lacksCommitted(p *model.Partition, id int32) bool {
 	live := p.ReadableLive()
-	i := slices.IndexFunc(live, func(c *incident.Copy) bool { return c.Broker.ID == id })
-	return lacksDirectory(p, id) || i >= 0 && slices.ContainsFunc(live, func(c *incident.Copy) bool {
+	i := slices.IndexFunc(live, func(c *model.Copy) bool { return c.Broker.ID == id })
+	return lacksDirectory(p, id) || i >= 0 && slices.ContainsFunc(live, func(c *model.Copy) bool {
 		return c.Log.HighWatermark != nil && *c.Log.HighWatermark > live[i].Log.LogEndOffset
 	})
 }
 
 // isHarmful reports whether electing leader would make another replica truncate records that the export does not preserve.
-func isHarmful(p *incident.Partition, f *incident.Facts, leader *incident.Copy) bool {
+func isHarmful(p *model.Partition, f *model.Facts, leader *model.Copy) bool {
 	if !leader.Readable() {
 		return true
 	}
 	if f.Extend && !f.Extensible && !slices.Contains(f.Unextended, leader.Broker) {
 		return false // it has the longest log, and only a diverged replica is truncated
 	}
-	if i := slices.IndexFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader == leader.Broker }); i >= 0 && !f.Extend {
+	if i := slices.IndexFunc(p.Candidates, func(c model.Candidate) bool { return c.Leader == leader.Broker }); i >= 0 && !f.Extend {
 		return Loses(p.Candidates[i])
 	}
 	baseline := p.LossBaseline()
-	return slices.ContainsFunc(p.ReadableLive(), func(follower *incident.Copy) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(follower *model.Copy) bool {
 		kept := follower.Log.LogEndOffset
 		if baseline != nil && baseline != follower && !f.Extend {
 			kept = TruncatedTo(p, baseline, follower) // the export has all records from this offset on
@@ -265,7 +265,7 @@ func isHarmful(p *incident.Partition, f *incident.Facts, leader *incident.Copy) 
 }
 
 // TruncatedTo returns where a follower's log ends once it has truncated to match a leader.
-func TruncatedTo(p *incident.Partition, leader, follower *incident.Copy) int64 {
+func TruncatedTo(p *model.Partition, leader, follower *model.Copy) int64 {
 	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
 	lead, follow := leader.BrokerState(release), follower.BrokerState(release)
 	next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
@@ -275,7 +275,7 @@ func TruncatedTo(p *incident.Partition, leader, follower *incident.Copy) int64 {
 // findUnchecked finds the missing disks that a start depends on. Those of the brokers that have to start may be dead or
 // damaged. A stopped broker's metadata ends when it stopped, so without newer metadata any missing broker may have been
 // elected since.
-func findUnchecked(p *incident.Partition, f *incident.Facts) {
+func findUnchecked(p *model.Partition, f *model.Facts) {
 	absent := AbsentBrokers(p)
 	if len(absent) == 0 {
 		return
@@ -290,9 +290,9 @@ func findUnchecked(p *incident.Partition, f *incident.Facts) {
 }
 
 // BrokerRefs converts broker ids to references.
-func BrokerRefs(ids ...int32) (refs []incident.BrokerRef) {
+func BrokerRefs(ids ...int32) (refs []model.BrokerRef) {
 	for _, id := range ids {
-		refs = Union(refs, incident.BrokerRef{ID: id, Known: true, Name: strconv.Itoa(int(id))})
+		refs = Union(refs, model.BrokerRef{ID: id, Known: true, Name: strconv.Itoa(int(id))})
 	}
 	return refs
 }
@@ -306,12 +306,12 @@ func sortedIDs(list []int32, more ...int32) []int32 {
 }
 
 // BrokerNamed returns the broker that a finding names by its id or its folder. It returns nothing for an empty name.
-func BrokerNamed(name string) []incident.BrokerRef {
+func BrokerNamed(name string) []model.BrokerRef {
 	if id, err := strconv.ParseInt(name, 10, 32); err == nil {
 		return BrokerRefs(int32(id))
 	}
 	if name == "" {
 		return nil
 	}
-	return []incident.BrokerRef{{ID: -1, Name: name}}
+	return []model.BrokerRef{{ID: -1, Name: name}}
 }

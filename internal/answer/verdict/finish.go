@@ -6,6 +6,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // A run has one Case: Open, then Add for each partition, then Finish. No other package sets its fields.
@@ -26,7 +27,7 @@ func InputsOf(inc *incident.Incident) Inputs {
 		in.Asked = askedOf(inc.Clusters[0])
 		// The answer is about this broker, even if it has no partition.
 		in.Coverage.History = nil
-		in.Coverage.Seen.Brokers = []incident.BrokerRef{in.Asked.Broker}
+		in.Coverage.Seen.Brokers = []model.BrokerRef{in.Asked.Broker}
 	}
 	return in
 }

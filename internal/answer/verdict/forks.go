@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/replica"
 )
 
@@ -17,7 +17,7 @@ type Fork struct {
 }
 
 // Forks returns a Fork for each diverged follower whose divergence can be removed by truncating its log.
-func Forks(p *incident.Partition) (forks []Fork) {
+func Forks(p *model.Partition) (forks []Fork) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
 		if !d.Ruled || d.Kind != diff.EpochFork && d.Kind != diff.ContentFork || !Matters(d) || p.Ruling.Leader == nil ||

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 )
 
@@ -22,7 +22,7 @@ type headings struct {
 }
 
 // Heading returns the class under which a partition is counted. Findings and failed reads are counted separately.
-func (q Question) Heading(p *incident.Partition, v Partition) Class {
+func (q Question) Heading(p *model.Partition, v Partition) Class {
 	switch parts := Parts(p); {
 	case len(parts) > 0:
 		return parts[0].Class
@@ -37,11 +37,11 @@ func (q Question) Heading(p *incident.Partition, v Partition) Class {
 }
 
 // Listed reports whether the verdict shows a finding of a partition.
-func (q Question) Listed(p *incident.Partition, f *finding.Finding) bool {
+func (q Question) Listed(p *model.Partition, f *finding.Finding) bool {
 	return !q.LossOnly && !AwaitsExtension(p) && !Repeats(p, f) && !RepeatsKnown(p, f)
 }
 
-func (h *headings) add(q Question, p *incident.Partition, v Partition) {
+func (h *headings) add(q Question, p *model.Partition, v Partition) {
 	k := q.Heading(p, v)
 	if k == Lost {
 		k = MaybeLost // they share a headline

@@ -1,7 +1,7 @@
 package verdict
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 )
 
@@ -25,11 +25,11 @@ func (w Wait) BetterCopy() string {
 }
 
 // HotCopy says which brokers were copied while they ran, or returns "".
-func HotCopy(copies []incident.HotCopy) string {
+func HotCopy(copies []model.HotCopy) string {
 	if len(copies) == 0 {
 		return ""
 	}
-	var brokers []incident.BrokerRef
+	var brokers []model.BrokerRef
 	from, to := copies[0].FromMs, copies[0].ToMs
 	was, were, evidence := " was", " were", ""
 	for _, h := range copies {

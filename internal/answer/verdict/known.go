@@ -5,7 +5,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // Known adds up the results that the --known files list. These results are not counted in any other
@@ -18,7 +18,7 @@ type Known struct {
 	Lost Totals
 	// AtRisk counts the listed records that can still be saved, by extending the replicas on the brokers in ExtendFirst.
 	AtRisk      Totals
-	ExtendFirst []incident.BrokerRef
+	ExtendFirst []model.BrokerRef
 	// Undetermined is the number of partitions that would be undetermined without the files.
 	Undetermined int
 	// Harmless is the number of partitions in which an earlier run had found no loss.
@@ -30,17 +30,17 @@ type Known struct {
 }
 
 // Add counts one partition.
-func (k *Known) Add(p *incident.Partition) {
-	var lost, atRisk []incident.Loss
+func (k *Known) Add(p *model.Partition) {
+	var lost, atRisk []model.Loss
 	var restored, harmless bool
 	for i := range p.Known.Losses {
 		switch x := &p.Known.Losses[i]; x.State {
-		case incident.KnownRestored:
+		case model.KnownRestored:
 			k.Restored, restored = Sum(k.Restored, x.Restored), true
 			if !slices.Contains(k.Receipts, x.File) {
 				k.Receipts = append(slices.Clip(k.Receipts), x.File)
 			}
-		case incident.KnownListed:
+		case model.KnownListed:
 			if isListedAtRisk(p, x) {
 				atRisk = append(atRisk, x.Loss)
 			} else {
@@ -51,7 +51,7 @@ func (k *Known) Add(p *incident.Partition) {
 		}
 	}
 	if restored { // a restore sends no markers
-		lost = slices.DeleteFunc(lost, func(l incident.Loss) bool { return l.DataRecords != nil && *l.DataRecords == 0 })
+		lost = slices.DeleteFunc(lost, func(l model.Loss) bool { return l.DataRecords != nil && *l.DataRecords == 0 })
 	}
 	k.Present = k.Present || len(atRisk) > 0 || knowsPresent(p)
 	k.Lost.Add(Total(p.Topic, lost))
@@ -67,20 +67,20 @@ func (k *Known) Add(p *incident.Partition) {
 	if harmless {
 		k.Harmless++
 	}
-	crashed := slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.SettledBy == incident.SettledByKnown })
+	crashed := slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.SettledBy == model.SettledByKnown })
 	if crashed || len(p.Known.Undetermined) > 0 || p.Known.Unsettled && leaderStatus(p) != 0 {
 		k.Undetermined++
 	}
 }
 
-func knowsPresent(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Known.Losses, func(k incident.KnownLoss) bool { return !k.Past }) ||
-		slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.SettledBy == incident.SettledByKnown && !c.Past })
+func knowsPresent(p *model.Partition) bool {
+	return slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool { return !k.Past }) ||
+		slices.ContainsFunc(p.Crashes, func(c model.Crash) bool { return c.SettledBy == model.SettledByKnown && !c.Past })
 }
 
 // isListedAtRisk reports whether a file lists records that are not gone yet. A start would still destroy them.
-func isListedAtRisk(p *incident.Partition, k *incident.KnownLoss) bool {
-	return k.State == incident.KnownListed && k.Loss.Counts() && p.AwaitsStart(&k.Loss)
+func isListedAtRisk(p *model.Partition, k *model.KnownLoss) bool {
+	return k.State == model.KnownListed && k.Loss.Counts() && p.AwaitsStart(&k.Loss)
 }
 
 // Any reports whether the files of --known changed the verdict.
@@ -98,16 +98,16 @@ func (k *Known) NothingLost() string {
 
 // leaderStatus returns the status that a missing or unknown leader would cause if --known did not list the
 // partition.
-func leaderStatus(p *incident.Partition) Status {
+func leaderStatus(p *model.Partition) Status {
 	return StatusOf(AllLose(p), !p.Ruling.Judged || noEligibleCandidate(p))
 }
 
 // Unjudged reports whether a partition lacks a usable leader log to compare with. It returns false if a --known file
 // already lists the partition as undetermined or leaderless.
-func Unjudged(p *incident.Partition) bool { return !p.Ruling.Judged && !p.Known.Unsettled }
+func Unjudged(p *model.Partition) bool { return !p.Ruling.Judged && !p.Known.Unsettled }
 
 // RepeatsKnown reports whether a note about a short log only repeats a loss that --known lists.
-func RepeatsKnown(p *incident.Partition, f *finding.Finding) bool {
+func RepeatsKnown(p *model.Partition, f *finding.Finding) bool {
 	return f.Severity == finding.Note && check.Has(f.Code, check.ShortLog) && f.At.From >= 0 &&
-		slices.ContainsFunc(p.Known.Losses, func(k incident.KnownLoss) bool { return k.Loss.To == nil || *k.Loss.To > f.At.From })
+		slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool { return k.Loss.To == nil || *k.Loss.To > f.At.From })
 }

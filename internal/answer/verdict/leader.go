@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // LeaderClass grades the best leader of a partition. The values are those of the JSON output.
@@ -20,7 +20,7 @@ const (
 )
 
 // LeaderClassOf grades the recommendation of a partition.
-func LeaderClassOf(l *incident.Leadership) LeaderClass {
+func LeaderClassOf(l *model.Leadership) LeaderClass {
 	best := l.Recommended()
 	switch {
 	case best == nil:
@@ -59,14 +59,14 @@ type LeaderChoice struct {
 }
 
 // ChooseLeader judges a partition whose Leadership is set.
-func ChooseLeader(p *incident.Partition) LeaderChoice {
+func ChooseLeader(p *model.Partition) LeaderChoice {
 	l := p.Leadership
 	v := LeaderChoice{Class: LeaderClassOf(l), Findings: true, Incomplete: l.Open() || l.EraMatters || l.ZooKeeperOlder || len(p.Undetermined) > 0}
-	v.EpochsMatter = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool {
-		return slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool { return f.Otherwise != nil })
+	v.EpochsMatter = slices.ContainsFunc(l.Candidates, func(c model.Candidacy) bool {
+		return slices.ContainsFunc(c.Followers, func(f model.FollowerFate) bool { return f.Otherwise != nil })
 	})
-	v.Holes = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Holes > 0 })
-	v.Missed = slices.ContainsFunc(p.Missed, (*incident.Missed).IsReplica)
+	v.Holes = slices.ContainsFunc(l.Candidates, func(c model.Candidacy) bool { return c.Holes > 0 })
+	v.Missed = slices.ContainsFunc(p.Missed, (*model.Missed).IsReplica)
 	if best := l.Recommended(); best != nil {
 		v.Lost, v.RepairFirst, v.Forked = LostUnder(p, best), best.RepairFirst, best.Forks() > 0
 		v.Findings = !best.Harmless() || v.RepairFirst || v.Forked || v.EpochsMatter || v.Holes || v.Missed || l.Extend
@@ -75,12 +75,12 @@ func ChooseLeader(p *incident.Partition) LeaderChoice {
 }
 
 // LostAnyway returns the losses that no replica holds, so that no election undoes them.
-func LostAnyway(p *incident.Partition) []incident.Loss {
-	return slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return l.Basis == "copy" })
+func LostAnyway(p *model.Partition) []model.Loss {
+	return slices.DeleteFunc(slices.Clone(p.Losses), func(l model.Loss) bool { return l.Basis == "copy" })
 }
 
 // LostUnder adds up what is lost if c is elected: the records that it lacks, those that its own start truncates,
 // and those that no replica has.
-func LostUnder(p *incident.Partition, c *incident.Candidacy) Totals {
+func LostUnder(p *model.Partition, c *model.Candidacy) Totals {
 	return Total(p.Topic, slices.Concat(c.Losses, LostAnyway(p)))
 }

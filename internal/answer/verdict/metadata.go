@@ -3,7 +3,7 @@ package verdict
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/logdir"
 )
@@ -37,26 +37,26 @@ type Metadata struct {
 	// NamedIn is the log directory around the inputs, if those are only segments of one broker.
 	NamedIn string `cbor:",omitempty"`
 	// Controllers are the nodes that are no brokers.
-	Controllers []incident.BrokerRef
+	Controllers []model.BrokerRef
 	// AbsentControllers are such nodes whose metadata log is not among the inputs.
-	AbsentControllers []incident.BrokerRef
+	AbsentControllers []model.BrokerRef
 	// OneDisk is that of the only cluster.
 	OneDisk OneDisk
 	// Quorum is that of the only cluster.
-	Quorum incident.Quorum
+	Quorum model.Quorum
 	// EmptyDisks are those of the only cluster.
-	EmptyDisks []incident.EmptyDisk
+	EmptyDisks []model.EmptyDisk
 	// Refetching are the nodes that must fetch their metadata log from the controllers again.
-	Refetching []incident.BrokerRef
+	Refetching []model.BrokerRef
 
-	clusters []*incident.Cluster
+	clusters []*model.Cluster
 }
 
 // HasTopic reports whether the metadata show that a topic of that name exists.
 func (m *Metadata) HasTopic(name string) bool { return closing.HasTopic(m.clusters, name) }
 
 // MetadataOf returns which metadata the inputs lack for the given clusters.
-func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
+func MetadataOf(clusters []*model.Cluster) (m Metadata) {
 	m.clusters = clusters
 	kraft := false
 	incomplete := func(b *logdir.Broker) bool {
@@ -102,7 +102,7 @@ func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 	return m
 }
 
-func absentControllers(cl *incident.Cluster) []incident.BrokerRef {
+func absentControllers(cl *model.Cluster) []model.BrokerRef {
 	voters := slices.Concat(cl.Quorum.Voters, cl.Quorum.Removed)
 	return BrokerRefs(slices.DeleteFunc(voters, func(id int32) bool {
 		node := cl.Broker(id)

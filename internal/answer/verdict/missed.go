@@ -6,19 +6,20 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
 // Refetch is a replica that has missed a tombstone or a marker, and has to fetch its partition again.
 type Refetch struct {
-	incident.ElectedPartition
-	Broker incident.BrokerRef
+	predict.ElectedPartition
+	Broker model.BrokerRef
 	// LogDir is the log directory that has the replica, as the inputs name it.
 	LogDir string
 	// Source is an intact in-sync replica that has missed nothing, or nil.
-	Source      *incident.BrokerRef
+	Source      *model.BrokerRef
 	SourceLeads bool
 	// IsInSync is set if the metadata have the replica in the ISR.
 	IsInSync bool
@@ -36,7 +37,7 @@ type Refetch struct {
 	// IsDisputed is set if the operator has to say which replica of the partition is wrong. Disputed are the values in question
 	// that this one has.
 	IsDisputed bool
-	Disputed   []incident.RecordRange
+	Disputed   []model.RecordRange
 }
 
 // StopCost counts the partitions that a broker's stop would leave without a leader, or else with too few in-sync
@@ -50,7 +51,7 @@ type Refetches struct {
 	tight [][]int32
 }
 
-func (r *Refetches) add(p *incident.Partition) {
+func (r *Refetches) add(p *model.Partition) {
 	var isr, replicas []int32
 	if state := lists.LastOrNil(p.Changes); state != nil && !p.Ruling.Removed {
 		isr = state.ISR
@@ -60,7 +61,7 @@ func (r *Refetches) add(p *incident.Partition) {
 	if len(isr) > 0 && len(isr) <= max(needed, 1) {
 		r.tight = append(r.tight, isr)
 	}
-	var listed []incident.BrokerRef
+	var listed []model.BrokerRef
 	for _, m := range p.Missed {
 		b := m.Holder.Broker
 		if !m.IsReplica() || slices.Contains(listed, b) {
@@ -69,18 +70,18 @@ func (r *Refetches) add(p *incident.Partition) {
 		listed = append(listed, b)
 		others := len(lists.Without(isr, b.Is))
 		r.List = append(r.List, Refetch{
-			ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number},
+			ElectedPartition: predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number},
 			Broker:           b, LogDir: m.LogDir, Source: m.Source, SourceLeads: m.SourceLeads, Replicas: replicas, IsInSync: b.In(isr),
 			RefusesAcks: m.RefusesAcks, MayRefuseAcks: p.MinISR == 0 && others == 1, MayBeLoss: MayHaveLost(p),
-			IsUnelectable: len(replicas) > 0 && incident.IsUnelectable(lists.LastOrNil(p.Changes), b),
-			IsDisputed:    slices.ContainsFunc(p.Missed, incident.IsDisputed), Disputed: disputedOn(p, b),
+			IsUnelectable: len(replicas) > 0 && model.IsUnelectable(lists.LastOrNil(p.Changes), b),
+			IsDisputed:    slices.ContainsFunc(p.Missed, model.IsDisputed), Disputed: disputedOn(p, b),
 		})
 	}
 }
 
-func disputedOn(p *incident.Partition, b incident.BrokerRef) (list []incident.RecordRange) {
+func disputedOn(p *model.Partition, b model.BrokerRef) (list []model.RecordRange) {
 	for _, m := range p.Missed {
-		if m.Holder.Broker != b || !incident.IsDisputed(m) {
+		if m.Holder.Broker != b || !model.IsDisputed(m) {
 			continue
 		}
 		for _, s := range m.Values {
@@ -91,7 +92,7 @@ func disputedOn(p *incident.Partition, b incident.BrokerRef) (list []incident.Re
 }
 
 // StopCost returns what it costs to stop a broker.
-func (r *Refetches) StopCost(b incident.BrokerRef) (cost StopCost) {
+func (r *Refetches) StopCost(b model.BrokerRef) (cost StopCost) {
 	for _, isr := range r.tight {
 		switch {
 		case !b.In(isr):
@@ -105,30 +106,30 @@ func (r *Refetches) StopCost(b incident.BrokerRef) (cost StopCost) {
 }
 
 // MayHaveLost reports whether a partition has records that were either lost, or rightly removed.
-func MayHaveLost(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Missed, (*incident.Missed).MayBeLeadersLoss)
+func MayHaveLost(p *model.Partition) bool {
+	return slices.ContainsFunc(p.Missed, (*model.Missed).MayBeLeadersLoss)
 }
 
 // addLateStarts adds the cure for the replicas that lack their oldest segments, if another one has those, and reports whether
 // it has. Such a replica must never lead, because the followers take over its log start.
-func (r *Restart) addLateStarts(p *incident.Partition, f *incident.Facts) (found bool) {
+func (r *Restart) addLateStarts(p *model.Partition, f *model.Facts) (found bool) {
 	state := cmp.Or(lists.LastOrNil(p.Changes), &kraft.Change{Leader: -1, Members: new(kraft.Members)})
 	for _, x := range p.Findings {
 		if x.Code != finding.OldestSegmentRemoved || x.Severity == finding.Note || check.Planned(&x) {
 			continue
 		}
-		own, _ := lists.Find(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker.Name == x.At.Broker })
-		holders := lists.Filter(p.ReadableLive(), func(c *incident.Copy) bool { return c.Log.LogStartOffset < x.At.To })
+		own, _ := lists.Find(f.OwnLogs, func(l model.OwnLog) bool { return l.Broker.Name == x.At.Broker })
+		holders := lists.Filter(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.LogStartOffset < x.At.To })
 		if len(holders) == 0 {
 			continue
 		}
 		found = true
-		cure := Refetch{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, Broker: own.Broker, LogDir: own.LogDir,
+		cure := Refetch{ElectedPartition: predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, Broker: own.Broker, LogDir: own.LogDir,
 			Replicas: state.Replicas, IsInSync: own.Broker.In(state.ISR), RefusesAcks: own.RefusesAcks, MayRefuseAcks: own.MayRefuseAcks}
 		cure.IsUnelectable = own.IsUnelectable
 		cure.MayBeUncopied = x.Severity < finding.Damage
 		for _, c := range holders {
-			isDamaged := slices.ContainsFunc(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker == c.Broker && l.AtStart != incident.FindsIntact })
+			isDamaged := slices.ContainsFunc(f.OwnLogs, func(l model.OwnLog) bool { return l.Broker == c.Broker && l.AtStart != model.FindsIntact })
 			isFit := c.Broker.In(state.ISR) && !isDamaged && !slices.Contains(f.Stopped, c.Broker)
 			if isFit && !cure.SourceLeads {
 				cure.Source = &c.Broker

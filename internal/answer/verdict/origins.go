@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
@@ -12,16 +12,16 @@ import (
 // origin is what one evidence shows about a loss, or about a crash that may have caused one.
 type origin struct {
 	// loss has only what identifies it. It is nil for a crash.
-	loss        *incident.Loss
+	loss        *model.Loss
 	isHeld      bool
 	overMs      int64 // when all replicas were in sync again, or 0
 	whereabouts Whereabouts
 }
 
-func (own *permanentLosses) addOrigins(p *incident.Partition) {
+func (own *permanentLosses) addOrigins(p *model.Partition) {
 	losses := presentLosses(p)
-	isLive := func(c incident.CopyRef) bool { return c.State == replica.Live }
-	hasLiveHolder := slices.ContainsFunc(losses, func(l incident.Loss) bool { return l.Counts() && slices.ContainsFunc(l.Copies, isLive) })
+	isLive := func(c model.CopyRef) bool { return c.State == replica.Live }
+	hasLiveHolder := slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Counts() && slices.ContainsFunc(l.Copies, isLive) })
 	own.wasSeenBefore = own.wasSeenBefore || p.PendingCrash() != nil || hasLiveHolder
 	add := func(o origin) {
 		if o.whereabouts == WhereaboutsUnknown && own.wasSeenBefore {
@@ -31,7 +31,7 @@ func (own *permanentLosses) addOrigins(p *incident.Partition) {
 	}
 	for l := range lists.Pointers(losses) {
 		if l.Counts() {
-			add(origin{loss: &incident.Loss{From: l.From, To: l.To, Epochs: l.Epochs, Election: l.Election},
+			add(origin{loss: &model.Loss{From: l.From, To: l.To, Epochs: l.Epochs, Election: l.Election},
 				isHeld: len(l.HeldBy) > 0, overMs: p.LossOverMs(l), whereabouts: WhereaboutsOf(p, l)})
 		}
 	}
@@ -43,7 +43,7 @@ func (own *permanentLosses) addOrigins(p *incident.Partition) {
 }
 
 // originOf returns the origin of a part of a loss that no copy has.
-func (own *permanentLosses) originOf(l *incident.Loss) origin {
+func (own *permanentLosses) originOf(l *model.Loss) origin {
 	for _, o := range own.origins {
 		if o.loss == nil || o.isHeld || !mayBeSame(o.loss, l) {
 			continue
@@ -55,9 +55,9 @@ func (own *permanentLosses) originOf(l *incident.Loss) origin {
 	return origin{whereabouts: WhereaboutsUnknown}
 }
 
-func pastLosses(p *incident.Partition) (list []incident.Loss) {
+func pastLosses(p *model.Partition) (list []model.Loss) {
 	for _, k := range p.Known.Losses {
-		if k.Past && k.State != incident.KnownHarmless {
+		if k.Past && k.State != model.KnownHarmless {
 			list = append(list, k.Loss)
 		}
 	}
@@ -65,8 +65,8 @@ func pastLosses(p *incident.Partition) (list []incident.Loss) {
 }
 
 // goneOf returns what no evidence has of a partition, either from earlier incidents or from this one.
-func (x *Permanent) goneOf(own *permanentLosses, earlier bool) []incident.Loss {
-	return lists.Filter(own.gone, func(l incident.Loss) bool { return x.Onset.Follows(own.originOf(&l).overMs) == earlier })
+func (x *Permanent) goneOf(own *permanentLosses, earlier bool) []model.Loss {
+	return lists.Filter(own.gone, func(l model.Loss) bool { return x.Onset.Follows(own.originOf(&l).overMs) == earlier })
 }
 
 // crashesOf returns the open crashes of a partition in this incident.
@@ -82,7 +82,7 @@ func (x *Permanent) Traceless() bool {
 			return true
 		}
 	}
-	return x.HidesElections || slices.ContainsFunc(x.NewDisks, func(d incident.EmptyDisk) bool { return !d.IsReplicated() })
+	return x.HidesElections || slices.ContainsFunc(x.NewDisks, func(d model.EmptyDisk) bool { return !d.IsReplicated() })
 }
 
 // IsLossless reports whether no evidence shows a loss in this incident, or leaves one possible.

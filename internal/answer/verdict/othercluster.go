@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 )
 
@@ -13,10 +13,10 @@ type OtherCluster struct {
 	Topics, Partitions []string
 	// Internal are the partitions of Kafka's own topics, which cannot be adopted. They are not in Partitions.
 	Internal []string
-	Brokers  []incident.BrokerRef
+	Brokers  []model.BrokerRef
 }
 
-func (x *OtherCluster) add(p *incident.Partition) {
+func (x *OtherCluster) add(p *model.Partition) {
 	for _, f := range lists.Filter(p.Findings, warnsOfOtherCluster) {
 		x.Brokers = Union(x.Brokers, BrokerNamed(f.At.Broker)...)
 		if IsInternal(p.Topic) {
@@ -33,6 +33,6 @@ func warnsOfOtherCluster(f finding.Finding) bool {
 }
 
 // showsOlderMetadata reports whether a partition's logs are newer than the metadata, and not from another cluster.
-func showsOlderMetadata(p *incident.Partition) bool {
+func showsOlderMetadata(p *model.Partition) bool {
 	return p.Stale && len(p.Live()) > 0 && !slices.ContainsFunc(p.Findings, warnsOfOtherCluster)
 }

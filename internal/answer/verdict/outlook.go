@@ -3,22 +3,22 @@ package verdict
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // Outlook adds up what has not happened yet, and is easy to bring about or to overlook.
 type Outlook struct {
 	// Rebuilt are the stopped followers that end below their leader's log start, and Rebuilds counts their partitions.
-	Rebuilt  []incident.BrokerRef
+	Rebuilt  []model.BrokerRef
 	Rebuilds int
 	// Unclean are the replicas that only a forced election makes leaders, in partitions that need none. Forced is
 	// what the worst of them lose.
-	Unclean []incident.BrokerRef
+	Unclean []model.BrokerRef
 	Forced  Totals
 }
 
-func (o *Outlook) add(p *incident.Partition, leader Class) {
-	rebuilt := slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool { return p.Assumed || !IsRebuilt(c, p.Ruling.LeaderCopy) })
+func (o *Outlook) add(p *model.Partition, leader Class) {
+	rebuilt := slices.DeleteFunc(p.ReadableLive(), func(c *model.Copy) bool { return p.Assumed || !IsRebuilt(c, p.Ruling.LeaderCopy) })
 	for _, c := range rebuilt {
 		o.Rebuilt = Union(o.Rebuilt, c.Broker)
 	}
@@ -38,6 +38,6 @@ func (o *Outlook) add(p *incident.Partition, leader Class) {
 
 // IsRebuilt reports whether a follower will discard its log, because it ends below the start of its leader's. A running
 // follower may only have been copied earlier. leader may be nil.
-func IsRebuilt(follower, leader *incident.Copy) bool {
+func IsRebuilt(follower, leader *model.Copy) bool {
 	return leader != nil && leader.Readable() && !follower.Hot() && follower.Log.LogEndOffset < leader.Log.LogStartOffset
 }

@@ -7,7 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/replica"
 )
 
@@ -21,7 +21,7 @@ type Partition struct {
 }
 
 // Of judges one partition.
-func (q Question) Of(p *incident.Partition) Partition {
+func (q Question) Of(p *model.Partition) Partition {
 	var v Partition
 	raise := func(c Class, s Status) { v.Class, v.Status = max(v.Class, c), v.Status|s }
 	for i := range p.Losses {
@@ -29,7 +29,7 @@ func (q Question) Of(p *incident.Partition) Partition {
 			raise(c, Problem)
 		}
 	}
-	if slices.ContainsFunc(p.Known.Losses, func(k incident.KnownLoss) bool { return isListedAtRisk(p, &k) }) {
+	if slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool { return isListedAtRisk(p, &k) }) {
 		v.Status |= Problem
 	}
 	switch {
@@ -71,7 +71,7 @@ func (q Question) Of(p *incident.Partition) Partition {
 		}
 		return v
 	}
-	isFault := func(d incident.Divergence) bool {
+	isFault := func(d model.Divergence) bool {
 		return Matters(&d) && !shortenedByCrash(p, &d) && !isHarmless(p, &d)
 	}
 	if slices.ContainsFunc(p.Divergences, isFault) {
@@ -91,7 +91,7 @@ func (q Question) Of(p *incident.Partition) Partition {
 
 // LossClass returns Lost, MaybeLost, AtRisk, Repairable, or OK for records that were neither
 // committed nor acknowledged.
-func LossClass(p *incident.Partition, l *incident.Loss) Class {
+func LossClass(p *model.Partition, l *model.Loss) Class {
 	switch {
 	case !l.Counts():
 		return OK
@@ -108,13 +108,13 @@ func LossClass(p *incident.Partition, l *incident.Loss) Class {
 // Part holds the losses of one partition that have the same class, and so share a headline.
 type Part struct {
 	Class  Class
-	Losses []incident.Loss
+	Losses []model.Loss
 	Totals Totals
 }
 
 // Parts splits the losses of a partition into those that are gone, at risk and repairable, in
 // that order. Empty parts and records that were never committed are left out.
-func Parts(p *incident.Partition) []Part {
+func Parts(p *model.Partition) []Part {
 	var parts []Part
 	for _, want := range []Class{MaybeLost, AtRisk, Repairable} {
 		var part Part
@@ -132,28 +132,28 @@ func Parts(p *incident.Partition) []Part {
 }
 
 // Loses reports whether electing a candidate loses records that may have been committed.
-func Loses(c incident.Candidate) bool {
-	return slices.ContainsFunc(c.Losses, func(l incident.Loss) bool { return l.Counts() })
+func Loses(c model.Candidate) bool {
+	return slices.ContainsFunc(c.Losses, func(l model.Loss) bool { return l.Counts() })
 }
 
 // AllLose reports whether a partition has no leader and every replica among the inputs would
 // lose records.
-func AllLose(p *incident.Partition) bool {
+func AllLose(p *model.Partition) bool {
 	return p.Ruling.Judged && p.Ruling.Leader == nil && len(p.Candidates) > 0 &&
-		!slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool { return !Loses(c) })
+		!slices.ContainsFunc(p.Candidates, func(c model.Candidate) bool { return !Loses(c) })
 }
 
 // NeedsUncleanElection reports whether a partition stays without a leader until an operator forces an election.
-func NeedsUncleanElection(p *incident.Partition) bool {
+func NeedsUncleanElection(p *model.Partition) bool {
 	return p.Ruling.NeedsUnclean && p.Ruling.Leader == nil && len(p.Live()) > 0
 }
 
 // EligibleElsewhere returns the brokers that can be elected cleanly and whose replica is not
 // among the inputs.
-func EligibleElsewhere(p *incident.Partition) []int32 {
+func EligibleElsewhere(p *model.Partition) []int32 {
 	var out []int32
 	for _, id := range p.Ruling.Eligible {
-		if !slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader.Known && c.Leader.ID == id }) {
+		if !slices.ContainsFunc(p.Candidates, func(c model.Candidate) bool { return c.Leader.Known && c.Leader.ID == id }) {
 			out = append(out, id)
 		}
 	}
@@ -162,26 +162,26 @@ func EligibleElsewhere(p *incident.Partition) []int32 {
 
 // Matters reports whether a divergence needs attention. It does not if it is explained by follower
 // lag, by compaction at different times, or by disks that were copied one after the other.
-func Matters(d *incident.Divergence) bool {
+func Matters(d *model.Divergence) bool {
 	isLag := d.Kind == diff.Behind && d.Fork == nil
 	return !isLag && d.Kind != diff.Compaction && !d.CopiedLater
 }
 
 // isHarmless reports whether a divergence is no problem by itself. Of an earlier copy, only lost records matter.
-func isHarmless(p *incident.Partition, d *incident.Divergence) bool {
+func isHarmless(p *model.Partition, d *model.Divergence) bool {
 	return isHandoverTail(p, d) || d.B.IsEarlier
 }
 
 // Diverges reports whether any divergence of a partition matters.
-func Diverges(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) && !shortenedByCrash(p, &d) })
+func Diverges(p *model.Partition) bool {
+	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return Matters(&d) && !shortenedByCrash(p, &d) })
 }
 
 // Differences returns the divergences that need attention (see Matters), except those that are
 // already reported as an actual or predicted loss.
-func Differences(p *incident.Partition) []*incident.Divergence {
+func Differences(p *model.Partition) []*model.Divergence {
 	isPredicted := slices.ContainsFunc(p.Candidates, Loses)
-	var out []*incident.Divergence
+	var out []*model.Divergence
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
 		if isPredicted && d.Kind != diff.RecordLoss { // no election brings back a key that is missing within a log
@@ -190,7 +190,7 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 		if isHarmless(p, d) {
 			continue
 		}
-		overlaps := func(l incident.Loss) bool {
+		overlaps := func(l model.Loss) bool {
 			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 		}
 		isOwnFault := d.Kind == diff.SameEpochConflict || followerLacksKeys(d) || d.Missed != nil
@@ -202,13 +202,13 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 }
 
 // followerLacksKeys reports whether a follower lacks keys that the leader has. No loss of the leader says that.
-func followerLacksKeys(d *incident.Divergence) bool {
+func followerLacksKeys(d *model.Divergence) bool {
 	return d.Kind == diff.RecordLoss && d.Ruled && d.Bad == 1
 }
 
 // KeysDifferBesideLoss reports whether a partition with a loss is also counted among those whose replicas differ.
-func (q Question) KeysDifferBesideLoss(p *incident.Partition) bool {
-	return !q.LossOnly && len(Parts(p)) > 0 && (slices.ContainsFunc(p.Missed, (*incident.Missed).IsReplica) || slices.ContainsFunc(Differences(p), followerLacksKeys))
+func (q Question) KeysDifferBesideLoss(p *model.Partition) bool {
+	return !q.LossOnly && len(Parts(p)) > 0 && (slices.ContainsFunc(p.Missed, (*model.Missed).IsReplica) || slices.ContainsFunc(Differences(p), followerLacksKeys))
 }
 
 // FindingClass returns Damaged, Warning or OK.
@@ -234,7 +234,7 @@ func (q Question) FindingStatus(list []finding.Finding) Status {
 }
 
 // Repeats reports whether a finding only repeats a loss, a divergence or a missing leader.
-func Repeats(p *incident.Partition, f *finding.Finding) bool {
+func Repeats(p *model.Partition, f *finding.Finding) bool {
 	switch {
 	case check.Has(f.Code, check.Restates):
 		return true // such findings are generated from the losses and divergences
@@ -242,8 +242,8 @@ func Repeats(p *incident.Partition, f *finding.Finding) bool {
 		return !p.Ruling.Judged
 	case f.Code == finding.LeftoverDirectory && f.Severity == finding.Loss && len(p.Live()) > 0:
 		// The comparison has graded these records, and the steps save them unless they were never committed.
-		return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool {
-			return slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool { return c.State == replica.Delete && c.File == f.At.File })
+		return slices.ContainsFunc(p.Losses, func(l model.Loss) bool {
+			return slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == replica.Delete && c.File == f.At.File })
 		})
 	case check.Has(f.Code, check.ShortLog):
 		if f.At.From < 0 {

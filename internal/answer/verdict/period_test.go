@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
@@ -24,7 +25,7 @@ func TestTheSpanToReplayHasOnlyRecordsThatNoCopyHas(t *testing.T) {
 		if all.Written.ToMs > p.Changes[len(p.Changes)-1].TimeMs {
 			t.Errorf("%s: the span %v has records that reused the offsets", p.Name, all.Written)
 		}
-		p.Losses = slices.DeleteFunc(p.Losses, func(l incident.Loss) bool { return len(l.HeldBy) == 0 })
+		p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool { return len(l.HeldBy) == 0 })
 		if recoverable := verdict.FactsOf(p); len(p.Losses) == 0 || recoverable.Written.FromMs > 0 {
 			t.Errorf("%s: %d losses can be restored, and they have the span %v", p.Name, len(p.Losses), recoverable.Written)
 		}

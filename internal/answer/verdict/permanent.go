@@ -5,10 +5,11 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/formats/receipt"
 	"kafsck/replica"
 )
@@ -17,18 +18,18 @@ import (
 // them, so later evidence can add to a loss, and only a copy of the records takes anything away.
 type Permanent struct {
 	// Known has the receipts. It may be nil.
-	Known *incident.KnownList
+	Known *knownfile.List
 	// HidesElections is set if some evidence lacks the metadata of a replicated partition. An election before it can
 	// then have taken commits back, which makes applications process records again.
 	HidesElections bool
 	// Onset is that of the first evidence. It sets the losses of earlier incidents apart.
-	Onset incident.Onset
+	Onset model.Onset
 	// Past has the losses of closed incidents that the first evidence still shows.
 	Past Totals
 	// NewDisks are the disks that were replaced, as the first evidence of each shows them.
-	NewDisks   []incident.EmptyDisk
+	NewDisks   []model.EmptyDisk
 	Unseen     Unseen
-	partial    incident.PartialCount
+	partial    model.PartialCount
 	partitions map[[2]string]*permanentLosses
 	// Skipping is that of the closing check.
 	Skipping []receipt.Group
@@ -47,9 +48,9 @@ type Conflict struct {
 // permanentLosses are those of one partition.
 type permanentLosses struct {
 	topic string
-	gone  []incident.Loss
+	gone  []model.Loss
 	// saved are the lost ranges that an export or an earlier evidence has, and intact are all records of that evidence.
-	saved  []incident.Loss
+	saved  []model.Loss
 	intact keep.Holding
 	// wasSeenBefore is set once some evidence has shown the logs before a follower could truncate them.
 	wasSeenBefore bool
@@ -58,7 +59,7 @@ type permanentLosses struct {
 }
 
 // Add adds a partition of the next evidence.
-func (x *Permanent) Add(p *incident.Partition) {
+func (x *Permanent) Add(p *model.Partition) {
 	x.HidesElections = x.HidesElections || p.Cluster.State == nil && len(p.Live()) > 1
 	x.Unseen.Add(p)
 	x.addNewDisks(p.Cluster)
@@ -72,7 +73,7 @@ func (x *Permanent) Add(p *incident.Partition) {
 	for _, c := range keep.Sources(p) {
 		intact.Merge(keep.Intact(p, c))
 	}
-	var gone []incident.Loss
+	var gone []model.Loss
 	for _, l := range own.gone {
 		if len(l.AskFor) > 0 { // that disk may have been added
 			gone = append(gone, lackedBy(intact, l)...)
@@ -81,7 +82,7 @@ func (x *Permanent) Add(p *incident.Partition) {
 		}
 	}
 	gone = outside(gone, held)
-	var added []incident.Loss
+	var added []model.Loss
 	for _, l := range traces {
 		added = append(added, outside(lackedBy(own.intact, l), own.saved)...)
 	}
@@ -95,22 +96,22 @@ func (x *Permanent) Add(p *incident.Partition) {
 }
 
 // setConflicts replaces those of earlier evidence, which a repair or the log cleaner may have ended.
-func (x *Permanent) setConflicts(p *incident.Partition) {
+func (x *Permanent) setConflicts(p *model.Partition) {
 	x.Conflicts = slices.DeleteFunc(x.Conflicts, func(c Conflict) bool { return c.Partition == p.Name })
 	for _, s := range p.Known.Superseded {
 		x.Conflicts = lists.AppendNew(x.Conflicts, Conflict{p.Name, s.From, s.To})
 	}
 }
 
-func (x *Permanent) addNewDisks(cl *incident.Cluster) {
+func (x *Permanent) addNewDisks(cl *model.Cluster) {
 	for _, d := range cl.EmptyDisks {
-		if d.IsNew && !slices.ContainsFunc(x.NewDisks, func(old incident.EmptyDisk) bool { return old.Broker == d.Broker }) {
+		if d.IsNew && !slices.ContainsFunc(x.NewDisks, func(old model.EmptyDisk) bool { return old.Broker == d.Broker }) {
 			x.NewDisks = append(x.NewDisks, d)
 		}
 	}
 }
 
-func (x *Permanent) of(p *incident.Partition) *permanentLosses {
+func (x *Permanent) of(p *model.Partition) *permanentLosses {
 	key := [2]string{p.Name, p.TopicID}
 	if x.partitions == nil {
 		x.partitions = map[[2]string]*permanentLosses{}
@@ -123,11 +124,11 @@ func (x *Permanent) of(p *incident.Partition) *permanentLosses {
 }
 
 // presentLosses returns the losses that no closed incident accounts for.
-func presentLosses(p *incident.Partition) []incident.Loss {
+func presentLosses(p *model.Partition) []model.Loss {
 	losses := slices.Clone(p.Losses)
 	for _, k := range p.Known.Losses {
 		// A known loss without an end only repeats its election.
-		if !k.Past && k.State != incident.KnownHarmless && k.Loss.To != nil {
+		if !k.Past && k.State != model.KnownHarmless && k.Loss.To != nil {
 			losses = append(losses, k.Loss)
 		}
 	}
@@ -135,13 +136,13 @@ func presentLosses(p *incident.Partition) []incident.Loss {
 }
 
 // ownLosses returns those of presentLosses that a copy has, and those that none has.
-func ownLosses(p *incident.Partition) (held, traces []incident.Loss) {
+func ownLosses(p *model.Partition) (held, traces []model.Loss) {
 	for _, l := range presentLosses(p) {
 		l.Evidence = nil
 		l.Groups = nil
 		switch {
 		case len(l.HeldBy) > 0:
-			held = append(held, incident.Loss{From: l.From, To: l.To, ToExact: !l.IsLowerBound(), Epochs: l.Epochs, Election: l.Election})
+			held = append(held, model.Loss{From: l.From, To: l.To, ToExact: !l.IsLowerBound(), Epochs: l.Epochs, Election: l.Election})
 		case l.Counts():
 			l.Epochs = possibleEpochs(p, &l)
 			traces = append(traces, l)
@@ -151,7 +152,7 @@ func ownLosses(p *incident.Partition) (held, traces []incident.Loss) {
 }
 
 // possibleEpochs returns the epochs of a loss. Those that a crash has cut off follow the last record before it.
-func possibleEpochs(p *incident.Partition, l *incident.Loss) []int32 {
+func possibleEpochs(p *model.Partition, l *model.Loss) []int32 {
 	crash := p.CrashBefore(l)
 	if len(l.Epochs) > 0 || crash == nil {
 		return l.Epochs
@@ -170,7 +171,7 @@ func possibleEpochs(p *incident.Partition, l *incident.Loss) []int32 {
 }
 
 // exported returns the ranges whose records the exports of this incident have.
-func (x *Permanent) exported(p *incident.Partition) (saved []incident.Loss) {
+func (x *Permanent) exported(p *model.Partition) (saved []model.Loss) {
 	for _, file := range x.Known.Of(p.Cluster.ID, p.TopicID, p.Name) {
 		if !file.Receipt || x.Known.IsPast(file.File) {
 			continue
@@ -180,9 +181,9 @@ func (x *Permanent) exported(p *incident.Partition) (saved []incident.Loss) {
 			if r.Saved != receipt.SavedAll || r.From == nil || r.To == nil {
 				continue
 			}
-			l := incident.Loss{From: r.From, To: r.To, ToExact: !lacksSome, Epochs: r.Epochs}
+			l := model.Loss{From: r.From, To: r.To, ToExact: !lacksSome, Epochs: r.Epochs}
 			if r.Election != nil {
-				l.Election = &incident.Election{Epoch: r.Election.Epoch}
+				l.Election = &model.Election{Epoch: r.Election.Epoch}
 			}
 			if r.Election != nil && file.Examined && !lacksSome {
 				l.From = new(int64) // the export lists all that this election lost, so the rest was sent again
@@ -193,7 +194,7 @@ func (x *Permanent) exported(p *incident.Partition) (saved []incident.Loss) {
 	return saved
 }
 
-func splitProved(losses []incident.Loss) (proved, others []incident.Loss) {
+func splitProved(losses []model.Loss) (proved, others []model.Loss) {
 	for _, l := range losses {
 		if l.Committed == commitment.Yes && l.Records != nil {
 			proved = append(proved, l)
@@ -205,7 +206,7 @@ func splitProved(losses []incident.Loss) (proved, others []incident.Loss) {
 }
 
 // mayBeSame reports whether two losses can have the same records. Kafka uses offsets again after each loss.
-func mayBeSame(a, b *incident.Loss) bool {
+func mayBeSame(a, b *model.Loss) bool {
 	if a.Election != nil && b.Election != nil {
 		return a.Election.Epoch == b.Election.Epoch
 	}
@@ -214,7 +215,7 @@ func mayBeSame(a, b *incident.Loss) bool {
 
 // outside returns the parts of some losses that the others do not have. A loss without an end stays, unless another one
 // shows where it ends.
-func outside(losses, others []incident.Loss) (rest []incident.Loss) {
+func outside(losses, others []model.Loss) (rest []model.Loss) {
 	for _, l := range losses {
 		var covered []replica.Span
 		end := int64(math.MinInt64)
@@ -238,14 +239,14 @@ func outside(losses, others []incident.Loss) (rest []incident.Loss) {
 	return rest
 }
 
-func lackedBy(h keep.Holding, l incident.Loss) []incident.Loss {
+func lackedBy(h keep.Holding, l model.Loss) []model.Loss {
 	if l.From == nil || l.To == nil {
-		return []incident.Loss{l}
+		return []model.Loss{l}
 	}
 	return partsOf(l, h.Lacks(*l.From, *l.To, l.Epochs...))
 }
 
-func partsOf(l incident.Loss, parts []replica.Span) (list []incident.Loss) {
+func partsOf(l model.Loss, parts []replica.Span) (list []model.Loss) {
 	size := *l.To - *l.From
 	for _, s := range parts {
 		part := l

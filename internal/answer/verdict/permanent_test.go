@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -35,7 +37,7 @@ func TestWhatIsLostForGood(t *testing.T) {
 		{"And not the same offsets when a crash loses them again", []string{healed + "hw 10\nwait\n--stopped"}, true, 3},
 	} {
 		t.Run(row.rule, func(t *testing.T) {
-			gone := verdict.Permanent{Known: new(incident.KnownList)}
+			gone := verdict.Permanent{Known: new(knownfile.List)}
 			if row.receipt {
 				if err := gone.Known.Read("receipt", strings.NewReader(receipt)); err != nil {
 					t.Fatal(err)
@@ -59,8 +61,8 @@ func TestWhenALossCanHaveLeftNoTrace(t *testing.T) {
 		{"Without them, the election may have been unclean", logs, unknown{Losses: true, Elections: true}},
 		{"An only replica has had no election", "replica 1 e0:0..5 e1:5..7", unknown{}},
 		{"A crash may have cut all replicas", "create 1,2\nleader 2\n" + logs + "wait\n--stopped", unknown{Losses: true}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) unknown {
-		gone := verdict.Permanent{Known: new(incident.KnownList)}
+	}.Check(t, incident.Options{}, func(p *model.Partition) unknown {
+		gone := verdict.Permanent{Known: new(knownfile.List)}
 		gone.Add(p)
 		return unknown{gone.Traceless(), gone.HidesElections}
 	})
@@ -74,7 +76,7 @@ func TestWhenMoreMayBeLost(t *testing.T) {
 		{"A dead one cannot", "create 1,2\n" + one + "--dead 2", verdict.Unseen{DeadBrokers: []int32{2}}},
 		{"Every replica of a deleted topic is there", "create 1,2\n" + one + "replica 2 e0:0..5\ndelete", verdict.Unseen{}},
 		{"A broker has removed its replica", "create 1,2\n" + one + "broker 2\ndelete", verdict.Unseen{Topics: []string{"t"}}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (u verdict.Unseen) {
+	}.Check(t, incident.Options{}, func(p *model.Partition) (u verdict.Unseen) {
 		u.Add(p)
 		return u
 	})
@@ -86,7 +88,7 @@ func TestAConflictThatLetsTheIncidentCloseIsNamed(t *testing.T) {
 		replica 1 e0:0..3 ; records e0:3..4 key=a size=20 ; records e0:4..5 key=a
 		replica 2 e0:0..3 ; records e0:3..4 key=a size=SIZE ; records e0:4..5 key=a
 	`
-	gone := verdict.Permanent{Known: new(incident.KnownList)}
+	gone := verdict.Permanent{Known: new(knownfile.List)}
 	const file = `{"type":"kafsck","schema":1,"command":"loss"}
 {"type":"loss","partition":"t-0","from":3,"to":4,"epochs":[0]}
 {"type":"summary"}

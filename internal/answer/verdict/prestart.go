@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
@@ -17,12 +17,12 @@ type prestartFiles struct {
 	// isRead has an entry for each end that has batches of an existing topic. One for the partition "" stands for those
 	// that a damaged file hides.
 	isRead map[keptLog]bool
-	listed map[*incident.Cluster]bool
+	listed map[*model.Cluster]bool
 }
 
-func (x *prestartFiles) add(p *incident.Partition) {
+func (x *prestartFiles) add(p *model.Partition) {
 	if x.listed == nil {
-		x.listed = map[*incident.Cluster]bool{}
+		x.listed = map[*model.Cluster]bool{}
 		x.isRead = map[keptLog]bool{}
 	}
 	if !x.listed[p.Cluster] {
@@ -41,7 +41,7 @@ func (x *prestartFiles) add(p *incident.Partition) {
 	}
 }
 
-func (x *prestartFiles) list(cl *incident.Cluster) {
+func (x *prestartFiles) list(cl *model.Cluster) {
 	isDeleted := map[string]bool{}
 	if cl.State != nil {
 		for id, t := range cl.State.Topics {

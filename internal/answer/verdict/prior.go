@@ -3,7 +3,7 @@ package verdict
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/closing"
 	"kafsck/internal/base/lists"
 )
@@ -37,10 +37,10 @@ func (x *Permanent) Prior(check *closing.Result) Prior {
 }
 
 // Since returns a partition without the losses and crashes of earlier incidents.
-func Since(onset incident.Onset, p *incident.Partition) *incident.Partition {
+func Since(onset model.Onset, p *model.Partition) *model.Partition {
 	own := *p
-	own.Losses = lists.Without(p.Losses, func(l incident.Loss) bool { return onset.Follows(p.LossOverMs(&l)) })
-	own.Crashes = lists.Without(p.Crashes, func(c incident.Crash) bool { return onset.Follows(p.CrashOverMs(&c)) })
+	own.Losses = lists.Without(p.Losses, func(l model.Loss) bool { return onset.Follows(p.LossOverMs(&l)) })
+	own.Crashes = lists.Without(p.Crashes, func(c model.Crash) bool { return onset.Follows(p.CrashOverMs(&c)) })
 	own.Facts = nil
 	own.Facts = FactsOf(&own)
 	return &own
@@ -48,17 +48,17 @@ func Since(onset incident.Onset, p *incident.Partition) *incident.Partition {
 
 // faultTimes splits the lost records of a verdict by when their partition was in sync again.
 type faultTimes struct {
-	onset  incident.Onset
+	onset  model.Onset
 	byOver map[int64]Totals
 }
 
-func (t *faultTimes) add(p *incident.Partition, l incident.Loss) {
+func (t *faultTimes) add(p *model.Partition, l model.Loss) {
 	if t.byOver == nil {
 		t.byOver = map[int64]Totals{}
 	}
 	ms := p.LossOverMs(&l)
 	sum := t.byOver[ms]
-	sum.Add(Total(p.Topic, []incident.Loss{l}))
+	sum.Add(Total(p.Topic, []model.Loss{l}))
 	t.byOver[ms] = sum
 }
 

@@ -4,23 +4,23 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 )
 
-func (r *Restart) addBlocked(p *incident.Partition) {
+func (r *Restart) addBlocked(p *model.Partition) {
 	if len(p.Blocked) == 0 {
 		return
 	}
 	r.Blocked = lists.Distinct(slices.Concat(r.Blocked, p.Blocked))
 	r.Coordinators = Union(r.Coordinators, BrokerRefs(lists.Last(p.Changes).Replicas...)...)
 	isAbsent := slices.ContainsFunc(AbsentBrokers(p), func(id int32) bool { return !slices.Contains(p.Cluster.Dead, id) })
-	differs := slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
+	differs := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return Matters(&d) })
 	r.CannotExpire = r.CannotExpire || isAbsent || differs || len(p.Errors) > 0
 }
 
 // addHidden adds the records of committed transactions that an abort hides to those that have to be sent again.
-func (r *Restart) addHidden(p *incident.Partition) {
+func (r *Restart) addHidden(p *model.Partition) {
 	isPartlyVisible := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.TransactionPartlyVisible })
 	r.IsPartlyVisible = r.IsPartlyVisible || isPartlyVisible
 	for _, span := range p.Hidden {
@@ -31,15 +31,15 @@ func (r *Restart) addHidden(p *incident.Partition) {
 }
 
 // larger combines two counts that may be of the same transactions.
-func larger(a, b incident.PartialCount) incident.PartialCount {
-	if b.Proven+b.Possible > a.Proven+a.Possible || a == (incident.PartialCount{}) {
+func larger(a, b model.PartialCount) model.PartialCount {
+	if b.Proven+b.Possible > a.Proven+a.Possible || a == (model.PartialCount{}) {
 		return b
 	}
 	return a
 }
 
 // Partial counts the transactions that stay visible only in part, even once all records that a copy has are restored.
-func (x *Permanent) Partial() incident.PartialCount {
+func (x *Permanent) Partial() model.PartialCount {
 	count := x.partial
 	count.Proven -= count.Restorable
 	count.Restorable = 0

@@ -2,8 +2,9 @@ package verdict
 
 import (
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
+	"kafsck/logdir"
 )
 
 // QuickScope says what a quick run did not read. It is the zero value for a full run.
@@ -32,7 +33,7 @@ func QuickScopeOf(inc *incident.Incident) QuickScope {
 	return q
 }
 
-func (q *QuickScope) add(skipped []replica.UnreadRange) {
+func (q *QuickScope) add(skipped []logdir.UnreadRange) {
 	for _, u := range skipped {
 		q.SkippedBytes = Sum(q.SkippedBytes, u.Length)
 	}
@@ -42,7 +43,7 @@ func (q *QuickScope) add(skipped []replica.UnreadRange) {
 }
 
 // Add counts what was skipped in the logs of a partition.
-func (q *QuickScope) Add(p *incident.Partition) {
+func (q *QuickScope) Add(p *model.Partition) {
 	q.ByEpochs = q.ByEpochs || p.ByEpochs
 	for _, c := range p.Copies {
 		if c.Log != nil {

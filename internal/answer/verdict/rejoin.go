@@ -10,6 +10,9 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
+	"kafsck/incident/rejoin"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/restorecall"
 	"kafsck/internal/logs/missingdirs"
@@ -19,8 +22,8 @@ import (
 
 // OwnLog is a replica and its partition.
 type OwnLog struct {
-	incident.ElectedPartition
-	incident.OwnLog
+	predict.ElectedPartition
+	model.OwnLog
 	// IsMissing is set if its directory is gone.
 	IsMissing bool
 	// StaysInPlace is set if it is only short, and its start fetches the rest once the broker cannot be elected.
@@ -28,7 +31,7 @@ type OwnLog struct {
 }
 
 // EndsEarly reports whether the log has lost its end. The shards of earlier releases have only AtStart.
-func (x OwnLog) EndsEarly() bool { return x.IsShort || x.AtStart == incident.FindsShort }
+func (x OwnLog) EndsEarly() bool { return x.IsShort || x.AtStart == model.FindsShort }
 
 // OneDisk describes inputs that have the logs of only one broker. It is zero for any others.
 type OneDisk struct {
@@ -56,26 +59,26 @@ type OneDisk struct {
 	// Survey is nil unless the running cluster has answered.
 	Survey *restorecall.Survey `json:"-" cbor:"-"`
 
-	lastStart func() incident.KeptEnds
+	lastStart func() model.KeptEnds
 }
 
 // IsWhole reports whether the inputs are the broker's own log directories, and all of them.
 func (x *OneDisk) IsWhole() bool { return x.Dirs > 0 && len(x.Own) == x.Dirs }
 
 // LastStart says what the last start has done to the ends that kafsck prestart kept. Its first call reads those logs.
-func (x *OneDisk) LastStart() incident.KeptEnds {
+func (x *OneDisk) LastStart() model.KeptEnds {
 	if x.lastStart == nil {
-		return incident.KeptEnds{}
+		return model.KeptEnds{}
 	}
 	return x.lastStart()
 }
 
 // SetLastStart gives x the result of LastStart that a shard has stored.
-func SetLastStart(x *OneDisk, ends incident.KeptEnds) {
-	x.lastStart = func() incident.KeptEnds { return ends }
+func SetLastStart(x *OneDisk, ends model.KeptEnds) {
+	x.lastStart = func() model.KeptEnds { return ends }
 }
 
-func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
+func oneDiskOf(cl *model.Cluster) (x OneDisk) {
 	brokers := lists.Without(cl.Brokers, cl.IsDedicatedController)
 	if len(brokers) != 1 || !brokers[0].IDKnown {
 		return x
@@ -83,7 +86,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	b := brokers[0]
 	x.Dirs = len(b.Dirs)
 	x.IsPartial = incident.HasOtherDisks(cl, b) || slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
-	x.IsEntire = slices.ContainsFunc(b.Dirs, incident.IsEntire)
+	x.IsEntire = slices.ContainsFunc(b.Dirs, model.IsEntire)
 	x.Voting = votingOf(cl, b)
 	x.HasCleanMarker = slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
 	if log := cl.Disks[b].Metadata; log != nil {
@@ -102,7 +105,7 @@ func oneDiskOf(cl *incident.Cluster) (x OneDisk) {
 	}
 	hasSnapshot := len(cl.MetadataCopies) > 0 && cl.MetadataCopies[0].Log.EndOffset > 0
 	x.IsEmpty = cl.State == nil && !hasSnapshot && !slices.ContainsFunc(b.Dirs, wasUsed)
-	x.lastStart = sync.OnceValue(func() incident.KeptEnds { return incident.LastStart(context.Background(), cl, b) })
+	x.lastStart = sync.OnceValue(func() model.KeptEnds { return rejoin.LastStart(context.Background(), cl, b) })
 	// Without metadata, a partition that was created meanwhile looks like one on a disk that was not given.
 	if cl.State == nil && cl.Survey != nil && len(notOnDisk(cl.Survey, b)) > len(x.Missing) {
 		return x
@@ -138,7 +141,7 @@ func userOf(b *logdir.Broker) string {
 }
 
 // missingLogs describes the missing directories of a broker, apart from those that the metadata do not assign to it.
-func missingLogs(cl *incident.Cluster, b *logdir.Broker) (list []OwnLog) {
+func missingLogs(cl *model.Cluster, b *logdir.Broker) (list []OwnLog) {
 	seen := map[string]bool{}
 	for _, d := range b.Dirs {
 		for _, p := range missingdirs.Of(d) {
@@ -146,14 +149,14 @@ func missingLogs(cl *incident.Cluster, b *logdir.Broker) (list []OwnLog) {
 				continue
 			}
 			seen[p.Name] = true
-			x := OwnLog{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, IsMissing: true}
-			x.OwnLog = incident.OwnLog{Broker: cl.BrokerRefs[b], LogDir: d.Path, HasCleanMarker: d.CleanShutdown}
+			x := OwnLog{ElectedPartition: predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, IsMissing: true}
+			x.OwnLog = model.OwnLog{Broker: cl.BrokerRefs[b], LogDir: d.Path, HasCleanMarker: d.CleanShutdown}
 			if d.CleanerOffsets != nil {
 				_, x.IsCleaned = d.CleanerOffsets.Lookup(p.Topic, p.Number)
 			}
 			changes := changesOf(cl, p.Topic, p.Number)
-			x.Standing = incident.StandingOf(changes, x.Broker)
-			x.IsUnelectable = len(changes) > 0 && incident.IsUnelectable(lists.LastOrNil(changes), x.Broker)
+			x.Standing = model.StandingOf(changes, x.Broker)
+			x.IsUnelectable = len(changes) > 0 && model.IsUnelectable(lists.LastOrNil(changes), x.Broker)
 			if cl.State == nil || (len(changes) > 0 && x.Broker.In(lists.Last(changes).Replicas)) {
 				list = append(list, x)
 			}
@@ -164,7 +167,7 @@ func missingLogs(cl *incident.Cluster, b *logdir.Broker) (list []OwnLog) {
 }
 
 // changesOf returns the history of a partition that exists, and that the operator has not given up.
-func changesOf(cl *incident.Cluster, topic string, partition int32) []kraft.Change {
+func changesOf(cl *model.Cluster, topic string, partition int32) []kraft.Change {
 	if cl.State == nil {
 		return nil
 	}
@@ -179,9 +182,9 @@ func changesOf(cl *incident.Cluster, topic string, partition int32) []kraft.Chan
 }
 
 // addOwnLogs adds the replicas of a partition, and notes whether a start alone would cure all that is wrong with it.
-func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts, differences []*incident.Divergence) {
+func (r *Restart) addOwnLogs(p *model.Partition, f *model.Facts, differences []*model.Divergence) {
 	for _, x := range f.OwnLogs {
-		r.OwnLogs = append(r.OwnLogs, OwnLog{ElectedPartition: incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, OwnLog: x})
+		r.OwnLogs = append(r.OwnLogs, OwnLog{ElectedPartition: predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, OwnLog: x})
 	}
 	r.FailedReads += len(p.Errors)
 	for _, x := range p.FailingLeftovers {
@@ -193,7 +196,7 @@ func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts, differenc
 	}
 	r.Unexamined = r.Unexamined || (!f.HasOwnLogs && len(p.Live()) > 0)
 	for x := range lists.Pointers(p.Findings) {
-		isOfOwnLog := slices.ContainsFunc(f.OwnLogs, func(l incident.OwnLog) bool { return l.Broker.Name == x.At.Broker })
+		isOfOwnLog := slices.ContainsFunc(f.OwnLogs, func(l model.OwnLog) bool { return l.Broker.Name == x.At.Broker })
 		concernsSeveral := x.Code == finding.TopicIDMismatch || x.Code == finding.EpochFileOfSibling
 		if concernsSeveral && !isOfOwnLog && check.Planned(x) {
 			r.NodeFaults = append(slices.Clip(r.NodeFaults), *x)
@@ -203,7 +206,7 @@ func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts, differenc
 	isServed := p.Ruling.Judged && !p.Ruling.Guess && leader != nil
 	for _, b := range f.Stopped {
 		isFollower := isServed && *leader != b && !b.In(p.Ruling.Eligible)
-		isOnly := len(p.Changes) > 0 && incident.StandingOf(p.Changes, b) == incident.OnlyReplica
+		isOnly := len(p.Changes) > 0 && model.StandingOf(p.Changes, b) == model.OnlyReplica
 		r.NeedsMoreThanStart = r.NeedsMoreThanStart || (!isFollower && !isOnly)
 	}
 	for _, d := range differences {
@@ -214,14 +217,14 @@ func (r *Restart) addOwnLogs(p *incident.Partition, f *incident.Facts, differenc
 
 // isHandoverTail reports whether a former leader has only kept the batches that were under way when it shut down. Its start
 // truncates them, as in every rolling restart.
-func isHandoverTail(p *incident.Partition, d *incident.Divergence) bool {
+func isHandoverTail(p *model.Partition, d *model.Divergence) bool {
 	return d.Ruled && slices.Contains(p.HandedOver, d.B.Broker) && (d.Kind == diff.EpochFork || d.Kind == diff.LeaderBehind)
 }
 
 // awaitsTruncation reports whether a running follower still has the end of an earlier epoch, which its next fetch removes.
 // A copy shows that if the leader changes while it is taken.
-func awaitsTruncation(p *incident.Partition, f *incident.Facts, differences []*incident.Divergence) bool {
-	return slices.ContainsFunc(differences, func(d *incident.Divergence) bool {
+func awaitsTruncation(p *model.Partition, f *model.Facts, differences []*model.Divergence) bool {
+	return slices.ContainsFunc(differences, func(d *model.Divergence) bool {
 		isForkedEnd := d.Ruled && d.Kind == diff.EpochFork && d.EqualFrom == nil
 		follower := d.B.Broker
 		follows := follower.In(p.Ruling.Eligible) && !slices.Contains(f.Stopped, follower)

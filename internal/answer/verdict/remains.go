@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // Remains sums up, by topic, the records that Kafka has removed and that can still be saved. They change
@@ -23,14 +23,14 @@ type Remains struct {
 }
 
 type remainsKey struct {
-	cluster   *incident.Cluster
+	cluster   *model.Cluster
 	topic, id string
-	why       incident.Removal
+	why       model.Removal
 }
 
 // TopicRemains is the sum of the Remains of a topic's partitions.
 type TopicRemains struct {
-	incident.Remains
+	model.Remains
 	Topic, TopicID string
 	Partitions     int // the number of partitions with such records
 	// Reported is set if the finding topics-set-aside names the topic.
@@ -39,13 +39,13 @@ type TopicRemains struct {
 
 // Add counts a partition. It ignores records that retention removed from Kafka's internal topics, since those must not
 // be produced again.
-func (r *Remains) Add(p *incident.Partition) {
+func (r *Remains) Add(p *model.Partition) {
 	if r.inUse == nil {
 		r.inUse = map[string]bool{}
 	}
 	r.inUse[p.Topic] = r.inUse[p.Topic] || p.Removal == "" && FactsOf(p).HasRecords
 	x := p.Remains
-	if x == nil || x.Why == incident.RemovedByRetention && IsInternal(p.Topic) {
+	if x == nil || x.Why == model.RemovedByRetention && IsInternal(p.Topic) {
 		return
 	}
 	if r.topics == nil {
@@ -53,7 +53,7 @@ func (r *Remains) Add(p *incident.Partition) {
 		r.Release, _ = p.Cluster.ReleaseFor(broker.Latest, false)
 	}
 	if p.Topic == "__consumer_offsets" && len(p.Unserved) > 0 && r.Controllers == nil {
-		r.Controllers = incident.VoterIDs(p.Cluster)
+		r.Controllers = model.VoterIDs(p.Cluster)
 	}
 	key := remainsKey{p.Cluster, p.Topic, p.TopicID, x.Why}
 	t := r.topics[key]
@@ -83,7 +83,7 @@ func (t *TopicRemains) KeptUntilMs() int64 {
 
 // Topics returns the topics that were removed in any of the given ways, or all topics if no way is given. User topics
 // come first, ordered by descending number of records.
-func (r *Remains) Topics(ways ...incident.Removal) []TopicRemains {
+func (r *Remains) Topics(ways ...model.Removal) []TopicRemains {
 	list := slices.DeleteFunc(slices.Collect(maps.Values(r.topics)), func(t TopicRemains) bool { return len(ways) > 0 && !slices.Contains(ways, t.Why) })
 	rank := func(t TopicRemains) int64 {
 		if IsInternal(t.Topic) {
@@ -102,7 +102,7 @@ func (r *Remains) IsRefilled(t TopicRemains) bool { return t.NameTaken && r.inUs
 
 // Deleted returns the topics that were deleted, or may have been.
 func (r *Remains) Deleted() []TopicRemains {
-	return r.Topics(incident.RemovedWithTopic, incident.RemovedOrMoved)
+	return r.Topics(model.RemovedWithTopic, model.RemovedOrMoved)
 }
 
 // SumRemains adds up the given topics. The name fields of the result are meaningless.

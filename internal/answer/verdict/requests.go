@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/answer/supplement"
 	"kafsck/internal/files/bundle"
@@ -20,10 +20,10 @@ type replacement struct {
 	partitions, topics []string // the new bundle must fingerprint these in full
 }
 
-func (c *Case) addRequests(p *incident.Partition) {
+func (c *Case) addRequests(p *model.Partition) {
 	for _, u := range p.Undetermined {
 		switch {
-		case u.Collect == "" || slices.ContainsFunc(c.Requests, func(x incident.Undetermined) bool { return x.Collect == u.Collect }):
+		case u.Collect == "" || slices.ContainsFunc(c.Requests, func(x model.Undetermined) bool { return x.Collect == u.Collect }):
 		case u.ForAcks:
 			c.forAcks = withReplacement(c.forAcks, p, u)
 		case u.Detail == "":
@@ -34,12 +34,12 @@ func (c *Case) addRequests(p *incident.Partition) {
 			}
 		}
 	}
-	if !slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Collect == "" }) {
+	if !slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return u.Collect == "" }) {
 		c.NeedDetail++
 	}
 }
 
-func withReplacement(list []replacement, p *incident.Partition, u incident.Undetermined) []replacement {
+func withReplacement(list []replacement, p *model.Partition, u model.Undetermined) []replacement {
 	command, whole := cmp.Or(u.Replace, u.Collect), u.Whole // shard files of earlier releases have no Replace
 	list = slices.Clone(list)                               // a Snapshot may be reading the old slice
 	at := slices.IndexFunc(list, func(r replacement) bool { return r.command == command })
@@ -94,7 +94,7 @@ func (c *Case) Collections() (advice string, list []Collection) {
 // TailsHaveDetail reports whether the detail for the undetermined ranges is left to collect --tails. That is so if the
 // brokers have to be visited for records anyway, or if the ranges are too many to list.
 func (c *Case) TailsHaveDetail() bool {
-	forRecords := slices.ContainsFunc(c.Visits, func(v incident.Visit) bool { return v.Lost }) || c.Extension.LacksTails()
+	forRecords := slices.ContainsFunc(c.Visits, func(v model.Visit) bool { return v.Lost }) || c.Extension.LacksTails()
 	return c.RequestCount > 0 && len(c.Visits) > 0 && (forRecords || c.RequestCount > len(c.Requests))
 }
 
@@ -125,38 +125,38 @@ func collectionsOf(replacements []replacement) (list []Collection) {
 }
 
 // findVisits finds the brokers on which collect --tails fetches something for a partition.
-func findVisits(p *incident.Partition, f *incident.Facts) {
-	add := func(c *incident.Copy, v incident.Visit) {
+func findVisits(p *model.Partition, f *model.Facts) {
+	add := func(c *model.Copy, v model.Visit) {
 		v.Broker = c.Broker
 		f.Visits = withVisit(f.Visits, v)
 		f.BundleFolder = filepath.Base(filepath.Dir(c.Log.Partition.Collected.LogDir.Bundle.Path))
 	}
-	if !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Readable() && c.Log.FromBundle() }) {
+	if !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.FromBundle() }) {
 		return
 	}
 	f.NeedsMarkers = len(supplement.TransactionsCutAt(p)) > 0
 	if c := supplement.WithOlderMarkers(p); c != nil {
-		f.WithOlderMarkers = []incident.BrokerRef{c.Broker}
+		f.WithOlderMarkers = []model.BrokerRef{c.Broker}
 	}
 	for _, r := range supplement.Of(p) {
-		add(r.Copy, incident.Visit{Records: r.Detail == bundle.Records, Lost: r.Lost})
+		add(r.Copy, model.Visit{Records: r.Detail == bundle.Records, Lost: r.Lost})
 	}
 	for _, x := range keep.Unkept(p) {
 		if x.Copy.Log.FromBundle() && x.Bytes() <= keep.DefaultLimit { // a folder asks before it keeps more
-			add(x.Copy, incident.Visit{Records: true, Unkept: true})
+			add(x.Copy, model.Visit{Records: true, Unkept: true})
 		}
 	}
 }
 
 // VisitsForMarkers returns the brokers whose logs may have older transactions that a loss has affected.
-func (c *Case) VisitsForMarkers() []incident.BrokerRef {
+func (c *Case) VisitsForMarkers() []model.BrokerRef {
 	if !c.needsMarkers {
 		return nil
 	}
 	return c.withOlderMarkers
 }
 
-func (c *Case) addVisits(f *incident.Facts) {
+func (c *Case) addVisits(f *model.Facts) {
 	c.needsMarkers = c.needsMarkers || f.NeedsMarkers
 	c.withOlderMarkers = Union(c.withOlderMarkers, f.WithOlderMarkers...)
 	c.BundleFolder = cmp.Or(c.BundleFolder, f.BundleFolder)
@@ -166,9 +166,9 @@ func (c *Case) addVisits(f *incident.Facts) {
 }
 
 // withVisit does not modify list, because a Snapshot may be reading it.
-func withVisit(list []incident.Visit, v incident.Visit) []incident.Visit {
+func withVisit(list []model.Visit, v model.Visit) []model.Visit {
 	list = slices.Clone(list)
-	at := slices.IndexFunc(list, func(old incident.Visit) bool { return old.Broker == v.Broker })
+	at := slices.IndexFunc(list, func(old model.Visit) bool { return old.Broker == v.Broker })
 	if at < 0 {
 		return append(list, v)
 	}
@@ -179,8 +179,8 @@ func withVisit(list []incident.Visit, v incident.Visit) []incident.Visit {
 }
 
 // onlyFollowersAreTorn reports whether the leader's copy is complete, and no bundle lacks detail.
-func onlyFollowersAreTorn(p *incident.Partition) bool {
+func onlyFollowersAreTorn(p *model.Partition) bool {
 	leader := p.Ruling.Leader
 	return p.Ruling.Judged && leader != nil && !p.Ruling.Guess && p.PendingCrash() == nil &&
-		!slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Broker == *leader || u.Collect != "" })
+		!slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return u.Broker == *leader || u.Collect != "" })
 }

@@ -7,7 +7,8 @@ import (
 	"kafsck/check"
 	"kafsck/diff"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 	"kafsck/internal/admin/needs"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
@@ -35,12 +36,12 @@ type Replica struct {
 // DamagedLeader is a replica whose truncation at its damage would also truncate the other replicas.
 type DamagedLeader struct {
 	Partition string
-	Broker    incident.BrokerRef
+	Broker    model.BrokerRef
 }
 
 // Hanging is a hanging transaction and its partition.
 type Hanging struct {
-	incident.Hanging
+	model.Hanging
 	Topic     string
 	Partition int32
 }
@@ -48,7 +49,7 @@ type Hanging struct {
 // contest is a partition in which some replicas must not become the leader.
 type contest struct{ mayLead, awaited, harmful []int32 }
 
-func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) {
+func (r *Restart) add(p *model.Partition, f *model.Facts, advice *Advice) {
 	before := len(r.Exportable)
 	r.addPartition(p, f, advice)
 	if f.Exportable != nil {
@@ -57,17 +58,17 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 }
 
 // FactsToStore returns the facts of a partition for a shard.
-func FactsToStore(p *incident.Partition) *incident.Facts {
+func FactsToStore(p *model.Partition) *model.Facts {
 	f := *FactsOf(p)
-	if slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Readable() && c.Log.FromBundle() }) {
+	if slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.FromBundle() }) {
 		var r Restart
 		r.add(p, &f, new(Advise(p)))
-		f.Exportable = new(append([]incident.RecordRange{}, r.Exportable...))
+		f.Exportable = new(append([]model.RecordRange{}, r.Exportable...))
 	}
 	return &f
 }
 
-func (r *Restart) addPartition(p *incident.Partition, f *incident.Facts, advice *Advice) {
+func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advice) {
 	if cl := p.Cluster; cl != nil && r.ClusterID == "" {
 		r.Release, _ = cl.ReleaseFor(broker.Latest, false)
 		r.ClusterID, r.ZooKeeper, r.Dead = cl.ID, cl.UsesZooKeeper(), cl.Dead
@@ -101,7 +102,7 @@ func (r *Restart) addPartition(p *incident.Partition, f *incident.Facts, advice 
 	}
 	if f.NeedsElection {
 		r.NeedsUnclean = r.NeedsUnclean || NeedsUncleanElection(p)
-		r.Elections = append(r.Elections, incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
+		r.Elections = append(r.Elections, predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
 	}
 	x := contest{f.MayLead, f.Awaited, f.Harmful}
 	if len(x.harmful) > 0 && !slices.ContainsFunc(r.contested, x.equal) {
@@ -116,7 +117,7 @@ func (r *Restart) addPartition(p *incident.Partition, f *incident.Facts, advice 
 	if len(f.ShortISR) > 0 && !slices.ContainsFunc(r.shortISRs, func(isr []int32) bool { return slices.Equal(isr, f.ShortISR) }) {
 		r.shortISRs = append(slices.Clip(r.shortISRs), f.ShortISR)
 	}
-	r.LacksKeys = r.LacksKeys || slices.ContainsFunc(differences, func(d *incident.Divergence) bool { return d.Kind == diff.RecordLoss })
+	r.LacksKeys = r.LacksKeys || slices.ContainsFunc(differences, func(d *model.Divergence) bool { return d.Kind == diff.RecordLoss })
 	r.AwaitsTruncation = r.AwaitsTruncation || awaitsTruncation(p, f, differences)
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
@@ -149,26 +150,26 @@ func (r *Restart) addPartition(p *incident.Partition, f *incident.Facts, advice 
 	for _, u := range UnprovedOf(p) {
 		last := rangeOf(p, u.Last, u.Last+1, u.LastEpoch)
 		last.Records = 1
-		last.Holders = []incident.BrokerRef{u.Holder}
-		last.InBundle = slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+		last.Holders = []model.BrokerRef{u.Holder}
+		last.InBundle = slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool {
 			return c.Broker == u.Holder && c.Log.Lacks(u.First, u.Last+1, bundle.Records) != nil
 		})
 		r.Unproved = append(slices.Clip(r.Unproved), last)
 		r.HidesUnproved = r.HidesUnproved || u.IsHidden
 	}
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
-		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
+		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.At.From })
 		hasOwnSteps := x.Code == finding.ProducerBlocked || x.Code == finding.TransactionPartlyVisible || mayHang(x)
 		isCovered := aborted || hasOwnSteps || (isRefetched && x.Code == finding.OldestSegmentRemoved)
 		return isCovered || (Repeats(p, &x) && !check.Planned(&x))
 	}))
 	if slices.ContainsFunc(p.Findings, mayHang) {
-		r.MayHang = append(slices.Clip(r.MayHang), incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
+		r.MayHang = append(slices.Clip(r.MayHang), predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
 	}
 }
 
 // UnprovedOf leaves out Kafka's own topics, whose records are never sent again.
-func UnprovedOf(p *incident.Partition) []incident.Unproved {
+func UnprovedOf(p *model.Partition) []model.Unproved {
 	if IsInternal(p.Topic) {
 		return nil
 	}
@@ -179,7 +180,7 @@ func mayHang(f finding.Finding) bool {
 	return f.Code == finding.HangingTransaction && f.Severity == finding.Warning
 }
 
-func damagedLeaders(p *incident.Partition, f *incident.Facts) (list []DamagedLeader) {
+func damagedLeaders(p *model.Partition, f *model.Facts) (list []DamagedLeader) {
 	for _, b := range f.Stopped {
 		leads := p.Ruling.Leader != nil && p.Ruling.Leader.Name == b.Name
 		if hasDamagedBytes(p, b) && (leads || slices.Contains(f.MayLead, b.ID)) {
@@ -194,7 +195,7 @@ func (c contest) equal(o contest) bool {
 }
 
 // WaitingFor counts the partitions that may have no leader until some of the given brokers have started.
-func (r *Restart) WaitingFor(brokers []incident.BrokerRef) (partitions int) {
+func (r *Restart) WaitingFor(brokers []model.BrokerRef) (partitions int) {
 	waits := isOneOf(brokers)
 	for _, c := range r.leaderless {
 		if len(lists.Without(c.mayLead, waits)) == 0 || slices.ContainsFunc(c.awaited, waits) {
@@ -210,12 +211,12 @@ func (r *Restart) addReader(group string) {
 	}
 }
 
-func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.Loss) {
+func (r *Restart) addLoss(p *model.Partition, f *model.Facts, l *model.Loss) {
 	if l.Uncopied && l.Counts() {
 		r.Uncopied = append(r.Uncopied, rangeOf(p, *l.From, *l.To, l.Epochs...))
 	}
 	extended := f.Extend && len(f.Running) == 0 && p.AwaitsStart(l) && !endsAfterLiveLogs(p, l) &&
-		slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool {
+		slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool {
 			return c.State == replica.Live && !slices.Contains(f.Unextended, c.Broker)
 		})
 	for _, g := range l.Groups {
@@ -228,29 +229,29 @@ func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.
 	case LossClass(p, l) == Repairable:
 		r.Plan.Planned, r.Damaged = true, Union(r.Damaged, p.LossBaseline().Broker)
 	default:
-		for piece := range incident.Pieces([]incident.Loss{*l}) {
+		for piece := range model.Pieces([]model.Loss{*l}) {
 			if piece.From != nil && piece.To != nil {
 				x := rangeOf(p, *piece.From, *piece.To, piece.Epochs...)
 				x.Records = CountOf(p.Topic, piece).Records
-				r.addUnsaved(p, x, lists.Without(piece.HeldBy, incident.BrokerRef.IsRemoteTier)...)
+				r.addUnsaved(p, x, lists.Without(piece.HeldBy, model.BrokerRef.IsRemoteTier)...)
 			}
 		}
 	}
 }
 
-func (r *Restart) addUnsaved(p *incident.Partition, x incident.RecordRange, holders ...incident.BrokerRef) {
+func (r *Restart) addUnsaved(p *model.Partition, x model.RecordRange, holders ...model.BrokerRef) {
 	if len(holders) == 0 {
 		return
 	}
 	x.Holders = holders
 	x.Internal = IsInternal(p.Topic)
-	x.Intact = slices.ContainsFunc(holders, func(b incident.BrokerRef) bool { return !hasDamagedBytes(p, b) })
+	x.Intact = slices.ContainsFunc(holders, func(b model.BrokerRef) bool { return !hasDamagedBytes(p, b) })
 	r.ToSave = append(r.ToSave, x)
-	isExportable := slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool {
+	isExportable := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool {
 		if !c.Readable() || !slices.Contains(holders, c.Broker) {
 			return false
 		}
-		hangs := slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.From && len(x.Epochs) == 0 })
+		hangs := slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.From && len(x.Epochs) == 0 })
 		return (hangs || c.Log.FromBundle()) && c.Log.Lacks(x.From, x.To, bundle.Records) == nil
 	})
 	if isExportable {
@@ -261,10 +262,10 @@ func (r *Restart) addUnsaved(p *incident.Partition, x incident.RecordRange, hold
 
 // endsAfterLiveLogs reports whether only a -delete directory has the end of a loss. An extension stops at the longest
 // live log, so the rest has to be exported.
-func endsAfterLiveLogs(p *incident.Partition, l *incident.Loss) bool {
+func endsAfterLiveLogs(p *model.Partition, l *model.Loss) bool {
 	live := p.ReadableLive()
-	return l.To != nil && len(live) > 0 && slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool { return c.State == replica.Delete }) &&
-		!slices.ContainsFunc(live, func(c *incident.Copy) bool { return c.Log.LogEndOffset >= *l.To })
+	return l.To != nil && len(live) > 0 && slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == replica.Delete }) &&
+		!slices.ContainsFunc(live, func(c *model.Copy) bool { return c.Log.LogEndOffset >= *l.To })
 }
 
 func (r *Restart) addFindings(list []finding.Finding) {
@@ -311,7 +312,7 @@ func (r *Restart) addNodeFindings(list []finding.Finding) {
 // RisksElection reports whether stopping the given brokers stops the entire ISR of a partition in which an ISR member
 // lacks committed records. FactsOf assumes that such a partition keeps its leader, so its result cannot be used to
 // check the restart.
-func (r *Restart) RisksElection(stopped []incident.BrokerRef) bool {
+func (r *Restart) RisksElection(stopped []model.BrokerRef) bool {
 	runs := func(id int32) bool {
 		return !slices.Contains(stopped, BrokerRefs(id)[0]) && !slices.Contains(r.Dead, id)
 	}
@@ -320,7 +321,7 @@ func (r *Restart) RisksElection(stopped []incident.BrokerRef) bool {
 
 // StartOrder splits the stopped brokers into those that start first, and those that must wait until the others
 // lead. ok is false if no such order keeps a harmful replica from being elected.
-func (r *Restart) StartOrder() (first, later []incident.BrokerRef, ok bool) {
+func (r *Restart) StartOrder() (first, later []model.BrokerRef, ok bool) {
 	// A controller's own server.properties may allow unclean elections, so it is best if all harmful replicas wait.
 	for _, onlyElectable := range []bool{false, true} {
 		first, later = nil, nil
@@ -342,7 +343,7 @@ func (r *Restart) StartOrder() (first, later []incident.BrokerRef, ok bool) {
 
 // electsSafelyWithout reports whether every contested partition gets a harmless leader while the waiting brokers stay
 // down.
-func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
+func (r *Restart) electsSafelyWithout(waiting []model.BrokerRef) bool {
 	waits := isOneOf(waiting)
 	for _, c := range r.contested {
 		electable := lists.Without(c.mayLead, waits)
@@ -355,9 +356,9 @@ func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
 }
 
 // isOneOf returns a function that reports whether an id is that of one of the brokers.
-func isOneOf(brokers []incident.BrokerRef) func(id int32) bool {
+func isOneOf(brokers []model.BrokerRef) func(id int32) bool {
 	return func(id int32) bool {
-		return slices.ContainsFunc(brokers, func(b incident.BrokerRef) bool { return b.ID == id })
+		return slices.ContainsFunc(brokers, func(b model.BrokerRef) bool { return b.ID == id })
 	}
 }
 

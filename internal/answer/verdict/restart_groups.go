@@ -3,7 +3,8 @@ package verdict
 import (
 	"kafsck/broker"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/incident/predict"
 )
 
 // This file has the parts of Restart.
@@ -11,7 +12,7 @@ import (
 // NodesToStart says which nodes are down, and which are gone.
 type NodesToStart struct {
 	// Stopped are the brokers that have to be started. Dead are those whose disks are gone for good.
-	Stopped []incident.BrokerRef
+	Stopped []model.BrokerRef
 	Dead    []int32
 	// NewDisks are those of Dead whose new directories are among the inputs. RestoredVoters are those that can vote.
 	NewDisks, RestoredVoters []int32
@@ -22,22 +23,22 @@ type NodesToStart struct {
 // RecordsInDanger has the records that a start can delete.
 type RecordsInDanger struct {
 	// Unsaved are the brokers that hold lost records which no repair restores. Those records have to be exported.
-	Unsaved []incident.BrokerRef
+	Unsaved []model.BrokerRef
 	// ToSave are those records. Unkept are the records that some replica lacks, whatever is lost.
-	ToSave, Unkept []incident.RecordRange
+	ToSave, Unkept []model.RecordRange
 	// Exportable are those of ToSave that need no keeping: a bundle has them, or they stay in a log that is at hand.
-	Exportable []incident.RecordRange
+	Exportable []model.RecordRange
 	// Uncopied are the lost records in earlier segments than those among the inputs.
-	Uncopied []incident.RecordRange
+	Uncopied []model.RecordRange
 	// Trusted are the leaders with records that need no keeping only because they run.
-	Trusted []incident.BrokerRef
+	Trusted []model.BrokerRef
 }
 
 // FileFaults says what is wrong with the files, and what a plan can do about it.
 type FileFaults struct {
 	// Damaged are the brokers whose files a repair plan changes, apart from extensions. Forked are those of them that
 	// have other records than their leader.
-	Damaged, Forked []incident.BrokerRef
+	Damaged, Forked []model.BrokerRef
 	Plan            PlanHint
 	// OwnLogs are the replicas that are damaged, or have no in-sync peer. Unexamined is set if a shard of an earlier release
 	// lacks them, and FailedReads counts the errors of the partitions.
@@ -72,14 +73,14 @@ type TransactionFaults struct {
 	Hanging []Hanging
 	// Unproved has the last record of each transaction whose outcome no file proves. HidesUnproved is set if an abort
 	// has ended one of them already.
-	Unproved      []incident.RecordRange
+	Unproved      []model.RecordRange
 	HidesUnproved bool
 	// MayHang are the partitions with a transaction that may hang. Only the running cluster can show that.
-	MayHang []incident.ElectedPartition
+	MayHang []predict.ElectedPartition
 	// Blocked are the transactional ids whose markers the partitions reject, and Coordinators the brokers that have
 	// their partitions of __transaction_state.
 	Blocked      []string
-	Coordinators []incident.BrokerRef
+	Coordinators []model.BrokerRef
 	// CannotExpire is set if a plan cannot append to all replicas of those partitions.
 	CannotExpire bool
 	// IsPartlyVisible is set if a crash has left a committed transaction visible only in part.
@@ -91,7 +92,7 @@ type OpenQuestions struct {
 	// Unchecked are the brokers whose missing disks are needed to check the start.
 	Unchecked []int32
 	// MayHaveCrashed are the brokers that may have gone down with one whose log ends below its high watermark.
-	MayHaveCrashed []incident.BrokerRef
+	MayHaveCrashed []model.BrokerRef
 	// Unmended are the partitions whose damaged records only a replica that is not among the inputs may have.
 	Unmended []string
 	// AbsentReplicas has the brokers that have a replica of each partition, and are neither among the inputs nor dead.
@@ -110,7 +111,7 @@ type OpenQuestions struct {
 // Leadership says who can be elected once the brokers start.
 type Leadership struct {
 	// Elections are the partitions that may stay without a leader unless an unclean election is forced.
-	Elections []incident.ElectedPartition
+	Elections []predict.ElectedPartition
 	// NeedsUnclean is set if one of them is certain to.
 	NeedsUnclean bool
 	// NoDirectory are the replicas that Kafka may elect although they would start empty.

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/scenario"
 )
@@ -64,7 +65,7 @@ func TestClassAndExitCode(t *testing.T) {
 			answer{verdict.LosesAnyway, 1}},
 		{"That is undetermined while an eligible replica is missing", leaderless + "replica 2 e0:0..3 e0:5..10 ; replica 3 e0:0..6",
 			answer{verdict.LosesAnyway, 2}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) answer {
+	}.Check(t, incident.Options{}, func(p *model.Partition) answer {
 		v := verdict.Question{LossOnly: true}.Of(p)
 		return answer{v.Class, v.Status}
 	})
@@ -76,7 +77,7 @@ func TestWhatTheFullVerdictAdds(t *testing.T) {
 		{"Diverged followers of an absent leader DIFFER", "create 1,2,3 ; leader 1 ; replica 2 e0:0..10 ; replica 3 e0:0..5 e1:5..7", verdict.Differs},
 		{"Metadata that are older than the logs are a WARNING", "create 1 ; replica 1 e0:0..5 e1:5..8", verdict.Warning},
 		{"A loss is worse than damage", unclean + "hw 6 ; damage batch=1 field=crc", verdict.Lost},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) verdict.Class {
+	}.Check(t, incident.Options{}, func(p *model.Partition) verdict.Class {
 		return verdict.Question{FailOn: finding.Warning}.Of(p).Class
 	})
 }
@@ -98,7 +99,7 @@ func TestWhichBrokersCountAsStopped(t *testing.T) {
 			[]int32{1, 2}},
 		{"A gap may hide its return too", idle + "gap",
 			nil},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) []int32 {
+	}.Check(t, incident.Options{}, func(p *model.Partition) []int32 {
 		return scenario.IDs(verdict.FactsOf(p).Stopped)
 	})
 }
@@ -114,7 +115,7 @@ func TestWhatAHeadlineCounts(t *testing.T) {
 			verdict.Count{Ranges: 1, Records: 5, AtLeast: true}},
 		{"Offsets without a copy are not counted as records if there are transactions", "replica 1 e0:0..3 ; batch pid=7 txn ; marker commit pid=7 ; hw 9",
 			verdict.Count{Ranges: 1, Unclassified: 4, AtLeast: true}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) verdict.Count { return verdict.Total(p.Topic, p.Losses).Lost() })
+	}.Check(t, incident.Options{}, func(p *model.Partition) verdict.Count { return verdict.Total(p.Topic, p.Losses).Lost() })
 }
 
 func TestWhenAnExtensionIsWorthAnOutage(t *testing.T) {
@@ -123,7 +124,7 @@ func TestWhenAnExtensionIsWorthAnOutage(t *testing.T) {
 		{"A running replica has the records that the crashed one lacks", crashed + "replica 2 e0:0..10", true},
 		{"It has some of them", crashed + "replica 2 e0:0..7", true},
 		{"No replica has them", crashed + "replica 2 e0:0..5", false},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) bool {
+	}.Check(t, incident.Options{}, func(p *model.Partition) bool {
 		f := verdict.FactsOf(p)
 		return f.Extend && len(f.Running) > 0
 	})

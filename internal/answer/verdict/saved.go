@@ -1,7 +1,7 @@
 package verdict
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/keep"
 	"kafsck/internal/base/steps"
 )
@@ -42,7 +42,7 @@ func (s Saved) Has(other Saved) bool {
 }
 
 // Lacks returns how many offsets of a range s does not have.
-func (s Saved) Lacks(x *incident.RecordRange) (offsets int64) {
+func (s Saved) Lacks(x *model.RecordRange) (offsets int64) {
 	h := s[x.Partition][x.TopicID]
 	epochs := x.Epochs
 	if len(epochs) == 0 {
@@ -83,15 +83,15 @@ type Export struct {
 }
 
 // rangeOf describes the offsets [from, to) of a partition.
-func rangeOf(p *incident.Partition, from, to int64, epochs ...int32) incident.RecordRange {
-	return incident.RecordRange{Partition: p.Name, TopicID: p.TopicID, Epochs: epochs, From: from, To: to}
+func rangeOf(p *model.Partition, from, to int64, epochs ...int32) model.RecordRange {
+	return model.RecordRange{Partition: p.Name, TopicID: p.TopicID, Epochs: epochs, From: from, To: to}
 }
 
 // findUnkept finds the records that a start could destroy.
-func findUnkept(p *incident.Partition, f *incident.Facts) {
+func findUnkept(p *model.Partition, f *model.Facts) {
 	for _, x := range keep.Unkept(p) {
 		r := rangeOf(p, x.From, x.To, x.Epoch)
-		r.Holders = []incident.BrokerRef{x.Copy.Broker}
+		r.Holders = []model.BrokerRef{x.Copy.Broker}
 		r.Bytes = x.Bytes()
 		r.InBundle = x.Copy.Log.FromBundle()
 		r.Abandoned = keep.IsAbandoned(p, x)
@@ -99,6 +99,6 @@ func findUnkept(p *incident.Partition, f *incident.Facts) {
 		f.Unkept = append(f.Unkept, r)
 	}
 	if c := keep.TrustedLeader(p); c != nil {
-		f.Trusted = []incident.BrokerRef{c.Broker}
+		f.Trusted = []model.BrokerRef{c.Broker}
 	}
 }

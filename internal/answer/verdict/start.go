@@ -6,7 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/finding"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/replica"
 )
 
@@ -102,7 +102,7 @@ func (e StartEffects) when(applies bool) StartEffects {
 var NotChecked = []string{"listeners", "security", "other lines of server.properties", "plugins", "memory", "the network"}
 
 // BlockedReason says why a node whose start is blocked cannot join its cluster.
-func BlockedReason(b *incident.BrokerStart) string {
+func BlockedReason(b *model.BrokerStart) string {
 	if b.BlockedBy == nil {
 		return StartBlocked.Meaning()
 	}
@@ -110,7 +110,7 @@ func BlockedReason(b *incident.BrokerStart) string {
 }
 
 // NodeEffects judges the part of a start that belongs to no partition.
-func NodeEffects(b *incident.BrokerStart) StartEffects {
+func NodeEffects(b *model.BrokerStart) StartEffects {
 	e := StartFails.when(b.Outcome != broker.OK) | StartForgets.when(b.MetadataLoss != "") | StartUnread.when(len(b.Errors) > 0) |
 		StartMayFail.when(b.Doubt != "") | StartBlocked.when(b.Blocked) | StartStale.when(b.QuorumUnknown)
 	for _, d := range b.Dirs {
@@ -120,12 +120,12 @@ func NodeEffects(b *incident.BrokerStart) StartEffects {
 }
 
 // DirectoryEffects judges the start of one partition directory.
-func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
+func DirectoryEffects(ps *model.PartitionStart) StartEffects {
 	if ps.Loaded == nil {
 		return StartUnread
 	}
 	cuts := slices.ContainsFunc(ps.Actions, func(x broker.Action) bool { return ShortensLog(ps, x) && ActionMatters(ps, x) })
-	truncates := ps.Follows != nil && slices.ContainsFunc(ps.Follows.Lost, func(g incident.GoneRecords) bool { return g.Counts() })
+	truncates := ps.Follows != nil && slices.ContainsFunc(ps.Follows.Lost, func(g model.GoneRecords) bool { return g.Counts() })
 	if ps.DeletesStray() {
 		return StartDeletesStrays
 	}
@@ -139,7 +139,7 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 
 // StartFault says why a node should not be started, judging by its own files alone. It returns "" if there is no
 // reason.
-func StartFault(b *incident.BrokerStart) string {
+func StartFault(b *model.BrokerStart) string {
 	if b.Outcome != broker.OK {
 		return b.Reason()
 	}
@@ -157,23 +157,23 @@ func StartFault(b *incident.BrokerStart) string {
 }
 
 // FailingStarts returns the nodes that have a StartFault. starts may be nil.
-func FailingStarts(starts *incident.Starts) []*incident.BrokerStart {
+func FailingStarts(starts *model.Starts) []*model.BrokerStart {
 	if starts == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(starts.Brokers), func(b *incident.BrokerStart) bool { return StartFault(b) == "" })
+	return slices.DeleteFunc(slices.Clone(starts.Brokers), func(b *model.BrokerStart) bool { return StartFault(b) == "" })
 }
 
 // RemovedTotals counts the records that starts remove from one partition, in the same way as Total counts losses.
 // Each list belongs to one replica. A record that several replicas lose counts once.
-func RemovedTotals(topic string, replicas ...[]incident.GoneRecords) Totals {
-	var losses []incident.Loss
-	most := map[*incident.Loss]int64{}
+func RemovedTotals(topic string, replicas ...[]model.GoneRecords) Totals {
+	var losses []model.Loss
+	most := map[*model.Loss]int64{}
 	for _, gone := range replicas {
-		own := map[*incident.Loss]int64{}
+		own := map[*model.Loss]int64{}
 		for _, g := range gone {
 			if g.Of == nil {
-				losses = append(losses, incident.Loss{Records: &g.Records, Committed: g.Committed})
+				losses = append(losses, model.Loss{Records: &g.Records, Committed: g.Committed})
 				continue
 			}
 			own[g.Of] += g.Records
@@ -195,7 +195,7 @@ type StartTally struct {
 	Effects StartEffects
 	// Partitions counts the partitions with each effect, and Brokers lists the brokers with each effect.
 	Partitions map[StartEffects]int
-	Brokers    map[StartEffects][]incident.BrokerRef
+	Brokers    map[StartEffects][]model.BrokerRef
 	// Removed counts the records that the brokers remove when they start or when they then follow a
 	// leader. Each record counts once. Reported is what kafsck loss reports before any start.
 	Removed, Reported Totals
@@ -206,12 +206,12 @@ type StartTally struct {
 	// that it empties only if Kafka's default retention applies, because no input gives their setting.
 	Expiring, ExpiringByDefault Expiring
 	// ExtendFirst has the same meaning as Advice.ExtendFirst.
-	ExtendFirst []incident.BrokerRef
+	ExtendFirst []model.BrokerRef
 }
 
-func (t *StartTally) note(b incident.BrokerRef, effects StartEffects) StartEffects {
+func (t *StartTally) note(b model.BrokerRef, effects StartEffects) StartEffects {
 	if t.Brokers == nil {
-		t.Partitions, t.Brokers = map[StartEffects]int{}, map[StartEffects][]incident.BrokerRef{}
+		t.Partitions, t.Brokers = map[StartEffects]int{}, map[StartEffects][]model.BrokerRef{}
 	}
 	t.Effects |= effects
 	for _, e := range effects.Each() {
@@ -222,22 +222,22 @@ func (t *StartTally) note(b incident.BrokerRef, effects StartEffects) StartEffec
 
 // onlyInStray reports whether c is a -stray directory with records that no replica has, on a broker that has no
 // other replica of the partition.
-func onlyInStray(p *incident.Partition, c *incident.Copy) bool {
-	return c.State == replica.Stray && !slices.ContainsFunc(p.Live(), func(o *incident.Copy) bool { return o.Broker == c.Broker }) &&
+func onlyInStray(p *model.Partition, c *model.Copy) bool {
+	return c.State == replica.Stray && !slices.ContainsFunc(p.Live(), func(o *model.Copy) bool { return o.Broker == c.Broker }) &&
 		slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
 			return f.Code == finding.LeftoverDirectory && f.Severity == finding.Loss && f.At.File == c.Dir
 		})
 }
 
 // AddNode adds the effects that belong to a node rather than a partition, and returns them.
-func (t *StartTally) AddNode(b *incident.BrokerStart) StartEffects {
+func (t *StartTally) AddNode(b *model.BrokerStart) StartEffects {
 	return t.note(b.Broker, NodeEffects(b))
 }
 
 // Add adds a partition and returns the effects on all its directories.
-func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
-	var removed [][]incident.GoneRecords
-	fullestStray := &incident.PartitionStart{}
+func (t *StartTally) Add(p *model.Partition) (effects StartEffects) {
+	var removed [][]model.GoneRecords
+	fullestStray := &model.PartitionStart{}
 	stale := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.MetadataStale && f.Severity >= finding.Warning })
 	for _, ps := range p.Starts {
 		comesUp := ps.Outcome == broker.OK && ps.Start.Doubt == "" && ps.Start.MetadataLoss == ""

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // ActionMatters reports whether an action removes log bytes other than zeros, or a file with lost records.
-func ActionMatters(ps *incident.PartitionStart, x broker.Action) bool {
+func ActionMatters(ps *model.PartitionStart, x broker.Action) bool {
 	switch x.Action {
 	case broker.ActTruncate:
 		return x.Bytes > 0 && !ps.CopiedRunning && !CutsOnlyZeros(ps)
@@ -24,12 +24,12 @@ func ActionMatters(ps *incident.PartitionStart, x broker.Action) bool {
 }
 
 // holdsGone reports whether a file has records that exist nowhere else after the start.
-func holdsGone(ps *incident.PartitionStart, name string) bool {
-	return slices.ContainsFunc(ps.Gone, func(g incident.GoneRecords) bool { return path.Base(g.File) == name })
+func holdsGone(ps *model.PartitionStart, name string) bool {
+	return slices.ContainsFunc(ps.Gone, func(g model.GoneRecords) bool { return path.Base(g.File) == name })
 }
 
 // CutsOnlyZeros reports whether a start truncates only zeros, and no committed record is missing afterwards.
-func CutsOnlyZeros(ps *incident.PartitionStart) bool {
+func CutsOnlyZeros(ps *model.PartitionStart) bool {
 	for _, x := range ps.Actions {
 		if ShortensLog(ps, x) && x.From < x.ToOffset {
 			return false
@@ -39,7 +39,7 @@ func CutsOnlyZeros(ps *incident.PartitionStart) bool {
 }
 
 // CutBytes returns the number of bytes that a start removes from a log.
-func CutBytes(ps *incident.PartitionStart) int64 {
+func CutBytes(ps *model.PartitionStart) int64 {
 	var n int64
 	for _, x := range ps.Actions {
 		if ShortensLog(ps, x) {
@@ -50,7 +50,7 @@ func CutBytes(ps *incident.PartitionStart) int64 {
 }
 
 // ShortensLog reports whether an action removes bytes from the log that no finished compaction replaces.
-func ShortensLog(ps *incident.PartitionStart, x broker.Action) bool {
+func ShortensLog(ps *model.PartitionStart, x broker.Action) bool {
 	return x.Shortens(ps.Compacted) && !ps.CopiedRunning
 }
 

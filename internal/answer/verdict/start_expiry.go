@@ -3,7 +3,8 @@ package verdict
 import (
 	"cmp"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/internal/admin/clusterstate"
 )
 
 // Expiring adds up the logs that retention empties soon after a start.
@@ -13,7 +14,7 @@ type Expiring struct {
 	Records int64
 	// Example names the first partition with ordinary timestamps, and Limit is the setting that its records exceed.
 	Example string
-	Limit   incident.Setting
+	Limit   clusterstate.Setting
 	// InSeconds counts the partitions whose timestamps are in seconds, and SecondsExample names the first.
 	InSeconds      int
 	SecondsExample string
@@ -22,8 +23,8 @@ type Expiring struct {
 // add counts the replicas of a partition that expire. With byDefault it counts only those that
 // expire by Kafka's default retention, and without it only those that expire by a configured
 // setting.
-func (e *Expiring) add(p *incident.Partition, byDefault bool) {
-	var most incident.PartitionStart
+func (e *Expiring) add(p *model.Partition, byDefault bool) {
+	var most model.PartitionStart
 	for _, ps := range p.Starts {
 		if x := ps.Expiry; x.Records > most.Expiry.Records && x.ByDefault == byDefault {
 			most.Expiry = x

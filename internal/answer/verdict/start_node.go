@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -25,7 +25,7 @@ type StartWork struct {
 }
 
 // Add adds the start of one partition directory.
-func (w *StartWork) Add(ps *incident.PartitionStart) {
+func (w *StartWork) Add(ps *model.PartitionStart) {
 	w.ScanBytes += ps.ScanBytes
 	recovered := map[string]bool{} // a segment may be read twice
 	for _, x := range ps.Actions {
@@ -62,7 +62,7 @@ type DoomedFile struct {
 	Path      string
 	Directory bool
 	Deleted   bool // false if it is only truncated
-	Records   []incident.GoneRecords
+	Records   []model.GoneRecords
 }
 
 // Doomed lists the files from which a start removes records.
@@ -75,8 +75,8 @@ type Doomed struct {
 type FollowerCuts struct {
 	Partitions []string
 	// Records has the lost ranges of each partition.
-	Records [][]incident.GoneRecords
-	Leaders []incident.BrokerRef
+	Records [][]model.GoneRecords
+	Leaders []model.BrokerRef
 	Guess   bool
 	Lost    Totals
 }
@@ -90,12 +90,12 @@ type NodeStart struct {
 	Replicated int // replicas whose partition may have further replicas
 	LeaderAway int // replicas whose leader's log is not among the inputs
 
-	Cut      incident.CutTotals
-	FirstCut PartitionSpan      // its Span is empty if no offset is known
-	Zeros    incident.CutTotals // truncations that remove only zeros; Cut excludes them
-	Missing  []PartitionSpan    // committed offsets that are missing after the truncation
-	Hidden   []PartitionSpan    // offsets that stay in the files, beyond the log end offset
-	Undated  []string           // time indexes that let retention delete their segments
+	Cut      model.CutTotals
+	FirstCut PartitionSpan   // its Span is empty if no offset is known
+	Zeros    model.CutTotals // truncations that remove only zeros; Cut excludes them
+	Missing  []PartitionSpan // committed offsets that are missing after the truncation
+	Hidden   []PartitionSpan // offsets that stay in the files, beyond the log end offset
+	Undated  []string        // time indexes that let retention delete their segments
 
 	Save Doomed // records that may have been committed
 	// SaveIsLost is set if the leader's log lacks some of the records in Save. If it is false, those records are not
@@ -108,7 +108,7 @@ type NodeStart struct {
 }
 
 // Add adds one directory of partition p. name is how the output refers to the partition.
-func (n *NodeStart) Add(p *incident.Partition, ps *incident.PartitionStart, name string) {
+func (n *NodeStart) Add(p *model.Partition, ps *model.PartitionStart, name string) {
 	n.Dirs++
 	if ps.Loaded == nil {
 		n.Unreadable++
@@ -158,7 +158,7 @@ func (n *NodeStart) Add(p *incident.Partition, ps *incident.PartitionStart, name
 	}
 }
 
-func (n *NodeStart) addCut(ps *incident.PartitionStart, name string) {
+func (n *NodeStart) addCut(ps *model.PartitionStart, name string) {
 	c := ps.Cut
 	// If the log could not be read, only the actions show how many bytes are removed.
 	if c.Bytes = max(c.Bytes, CutBytes(ps)); c.Bytes == 0 || ps.CopiedRunning {
@@ -179,7 +179,7 @@ func (n *NodeStart) addCut(ps *incident.PartitionStart, name string) {
 }
 
 // cutSpan returns the range of offsets that a start removes from a log.
-func cutSpan(ps *incident.PartitionStart) replica.Span {
+func cutSpan(ps *model.PartitionStart) replica.Span {
 	s := replica.Span{From: math.MaxInt64, To: -1}
 	cover := func(from, to int64) {
 		if from < to {
@@ -195,7 +195,7 @@ func cutSpan(ps *incident.PartitionStart) replica.Span {
 	return s
 }
 
-func (d *Doomed) add(ps *incident.PartitionStart, g incident.GoneRecords) {
+func (d *Doomed) add(ps *model.PartitionStart, g model.GoneRecords) {
 	file := DoomedFile{Path: g.File, Deleted: g.Action.Action != broker.ActTruncate}
 	if ps.Partition.State == logdir.Delete {
 		file.Path, file.Directory = ps.Partition.Dir, true
@@ -208,8 +208,8 @@ func (d *Doomed) add(ps *incident.PartitionStart, g incident.GoneRecords) {
 	d.Records += g.Records
 }
 
-func (c *FollowerCuts) add(f *incident.Follows, topic, name string) {
-	lost := slices.DeleteFunc(slices.Clone(f.Lost), func(g incident.GoneRecords) bool { return !g.Counts() })
+func (c *FollowerCuts) add(f *model.Follows, topic, name string) {
+	lost := slices.DeleteFunc(slices.Clone(f.Lost), func(g model.GoneRecords) bool { return !g.Counts() })
 	c.Partitions, c.Records = append(c.Partitions, name), append(c.Records, lost)
 	c.Lost.Add(RemovedTotals(topic, lost))
 	if !slices.Contains(c.Leaders, f.Leader) {

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // Outage describes partitions that have no leader according to the cluster metadata, so that
@@ -30,7 +30,7 @@ func (o *Outage) Add(other Outage) {
 // OutageOf returns the outage of one partition, which is empty if it has a leader. It is also empty if
 // a log is newer than the metadata, or if --leader names a leader. In both cases a leader was elected
 // after the metadata end.
-func OutageOf(p *incident.Partition) (o Outage) {
+func OutageOf(p *model.Partition) (o Outage) {
 	if p.Ruling.Removed || p.Stale || p.Ruling.Leader != nil {
 		return o
 	}
@@ -72,7 +72,7 @@ type TopicStates struct {
 }
 
 // Add counts a partition for its topic. It ignores the partitions of deleted topics.
-func (s *TopicStates) Add(p *incident.Partition) {
+func (s *TopicStates) Add(p *model.Partition) {
 	if p.Ruling.Removed {
 		return
 	}
@@ -89,8 +89,8 @@ func (s *TopicStates) Add(p *incident.Partition) {
 		t.Open++
 	}
 	for i := range p.Known.Losses {
-		if k := &p.Known.Losses[i]; k.State == incident.KnownRestored {
-			t.Restorable.Add(Total(p.Topic, []incident.Loss{k.Loss}))
+		if k := &p.Known.Losses[i]; k.State == model.KnownRestored {
+			t.Restorable.Add(Total(p.Topic, []model.Loss{k.Loss}))
 		}
 	}
 	outage := OutageOf(p)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 )
@@ -39,7 +39,7 @@ func IsInternal(topic string) bool {
 }
 
 // CountOf counts one loss of a topic.
-func CountOf(topic string, l *incident.Loss) Count {
+func CountOf(topic string, l *model.Loss) Count {
 	c := Count{Ranges: 1, About: l.Estimated, AtLeast: l.Records == nil || l.IsOpenEnded()}
 	switch {
 	case l.Records == nil:
@@ -160,7 +160,7 @@ type Totals struct {
 	Acknowledged Count
 	// Recoverable is the part of Lost that some copy still has. Holders are the brokers with those copies.
 	Recoverable Count
-	Holders     []incident.BrokerRef
+	Holders     []model.BrokerRef
 	// Partitions is the number of partitions that contribute to Lost.
 	Partitions int
 	// InternalOnly counts the ranges of Lost that are in Kafka's own topics and in no copy. Nobody can send those again.
@@ -170,7 +170,7 @@ type Totals struct {
 }
 
 // Total adds up the losses of one partition of a topic.
-func Total(topic string, losses []incident.Loss) Totals {
+func Total(topic string, losses []model.Loss) Totals {
 	var t Totals
 	for i := range losses {
 		l := &losses[i]
@@ -200,7 +200,7 @@ func Total(topic string, losses []incident.Loss) Totals {
 // AddRecord counts a single lost record, as a range of its own.
 func (t *Totals) AddRecord(topic string, committed commitment.Grade, control, aborted bool) {
 	records, data := int64(1), int64(1)
-	l := incident.Loss{Committed: committed, Records: &records, DataRecords: &data}
+	l := model.Loss{Committed: committed, Records: &records, DataRecords: &data}
 	if control {
 		data = 0
 	} else if aborted {
@@ -289,11 +289,11 @@ func Compare(a, b Totals) int {
 }
 
 // Union returns the brokers of set and more, each once, ordered by id. It does not modify set.
-func Union(set []incident.BrokerRef, more ...incident.BrokerRef) []incident.BrokerRef {
+func Union(set []model.BrokerRef, more ...model.BrokerRef) []model.BrokerRef {
 	for _, b := range more {
 		if !slices.Contains(set, b) {
 			set = append(slices.Clip(set), b)
-			slices.SortFunc(set, func(a, b incident.BrokerRef) int {
+			slices.SortFunc(set, func(a, b model.BrokerRef) int {
 				return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Name, b.Name))
 			})
 		}

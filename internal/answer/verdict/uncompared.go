@@ -1,12 +1,12 @@
 package verdict
 
 import (
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/logdir"
 )
 
 // UncomparedDirs returns the directories of a partition's only replica and of a leftover with records, or nil.
-func UncomparedDirs(p *incident.Partition) []string {
+func UncomparedDirs(p *model.Partition) []string {
 	if p.Facts != nil { // the logs of a shard no longer show this
 		return p.Facts.UncomparedDirs
 	}

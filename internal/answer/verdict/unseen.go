@@ -3,7 +3,7 @@ package verdict
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/receipt"
 )
@@ -21,7 +21,7 @@ type Unseen struct {
 func (u Unseen) Any() bool { return len(u.DeadBrokers)+len(u.Topics) > 0 }
 
 // Add adds a partition.
-func (u *Unseen) Add(p *incident.Partition) {
+func (u *Unseen) Add(p *model.Partition) {
 	cl := p.Cluster
 	if cl == nil {
 		return
@@ -36,7 +36,7 @@ func (u *Unseen) Add(p *incident.Partition) {
 		return
 	}
 	isGone := func(id int32) bool {
-		return cl.Broker(id) != nil && !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.Broker.ID == id })
+		return cl.Broker(id) != nil && !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.ID == id })
 	}
 	if slices.ContainsFunc(lists.Last(p.Changes).Replicas, isGone) {
 		u.Topics = lists.Distinct(append(u.Topics, p.Topic))

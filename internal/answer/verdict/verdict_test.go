@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
 )
 
 func TestHeadlinesCountUserRecords(t *testing.T) {
-	loss := []incident.Loss{{Committed: commitment.Yes, Records: new(int64(10)), DataRecords: new(int64(8)), AbortedRecords: 3}}
+	loss := []model.Loss{{Committed: commitment.Yes, Records: new(int64(10)), DataRecords: new(int64(8)), AbortedRecords: 3}}
 	totals := verdict.Total("__consumer_offsets", loss)
 	if got := totals.Phrase(); got != "10 committed internal-topic records" || totals.Apart() != "" {
 		t.Errorf("%q, apart %q", got, totals.Apart())
@@ -29,8 +29,8 @@ func TestEventIsOneBrokerAtAboutOneTime(t *testing.T) {
 		leader    int32
 		second    int64
 	}{{"t-0", 1, 3600}, {"t-0", 1, 100}, {"t-0", 1, 100}, {"t-2", 1, 190}, {"t-1", 1, 145}, {"t-3", 2, 100}} {
-		events.Add(nil, "t", e.partition, incident.CauseUnclean, &incident.Election{Leader: e.leader, TimeMs: e.second * 1000},
-			incident.Loss{Committed: commitment.Yes, Records: new(int64(1))})
+		events.Add(nil, "t", e.partition, model.CauseUnclean, &model.Election{Leader: e.leader, TimeMs: e.second * 1000},
+			model.Loss{Committed: commitment.Yes, Records: new(int64(1))})
 	}
 	var got []string
 	for _, e := range events.List() {
@@ -43,7 +43,7 @@ func TestEventIsOneBrokerAtAboutOneTime(t *testing.T) {
 
 func TestUndeterminedIsNeitherLostNorOK(t *testing.T) {
 	var c verdict.Case
-	c.Add(&incident.Partition{Ruling: incident.Ruling{Judged: true}, Undetermined: []incident.Undetermined{{From: 1, To: 2}}})
+	c.Add(&model.Partition{Ruling: model.Ruling{Judged: true}, Undetermined: []model.Undetermined{{From: 1, To: 2}}})
 	if c.Class() != verdict.Undetermined || c.Status() != verdict.Incomplete {
 		t.Errorf("%v, exit code %d", c.Class(), c.Status())
 	}

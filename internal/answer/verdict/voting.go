@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -38,21 +38,21 @@ func (v *Voting) WasNeeded() bool { return v.IsVoter && !v.isMajority(len(v.Othe
 func (v *Voting) isMajority(voters int) bool { return 2*voters > len(v.Others)+1 }
 
 // IsNeededForQuorum reports whether the other voters are no majority without a broker.
-func IsNeededForQuorum(cl *incident.Cluster, b *logdir.Broker) bool {
+func IsNeededForQuorum(cl *model.Cluster, b *logdir.Broker) bool {
 	return new(votingOf(cl, b)).IsNeeded()
 }
 
-func votingOf(cl *incident.Cluster, b *logdir.Broker) (v Voting) {
+func votingOf(cl *model.Cluster, b *logdir.Broker) (v Voting) {
 	if cl.UsesZooKeeper() {
 		return v
 	}
-	voters := incident.VoterIDs(cl)
+	voters := model.VoterIDs(cl)
 	v.IsVoter = slices.Contains(voters, b.ID)
 	v.IsObserver = len(voters) > 0 && !v.IsVoter
 	v.IsDynamic = cl.Quorum.Dynamic
 	v.Others = lists.Without(voters, func(id int32) bool { return id == b.ID })
 	v.Fenced = lists.Filter(v.Others, func(id int32) bool {
-		return cl.State != nil && cl.State.Brokers[id] != nil && !incident.IsRunning(cl, id)
+		return cl.State != nil && cl.State.Brokers[id] != nil && !model.IsRunning(cl, id)
 	})
 	if d, found := lists.Find(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }); found {
 		v.LogDir = d.Path

@@ -3,27 +3,27 @@ package verdict
 import (
 	"slices"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 // Wait names the missing disks that may determine what is lost, and the brokers that must not start until those disks
 // are added. While a Wait applies, no verb advises a start or says that nothing is at risk.
 type Wait struct {
 	// Disks are the brokers whose log directories are missing.
-	Disks []incident.BrokerRef
+	Disks []model.BrokerRef
 	// Unidentified are the inputs without a broker id. They may be the missing disks.
-	Unidentified []incident.BrokerRef
+	Unidentified []model.BrokerRef
 	// KeepStopped are the brokers, among the inputs or not, whose start may truncate the last copy of records.
-	KeepStopped []incident.BrokerRef
+	KeepStopped []model.BrokerRef
 	// Holders are the missing brokers that may hold records which the leader lacks. These brokers alone are no
 	// reason to wait, because Advice.AskFor already names them. If there is another reason to wait, the advice
 	// asks for their disks too.
-	Holders []incident.BrokerRef
+	Holders []model.BrokerRef
 	// Leaderless means that some partition has no leader, and only a missing replica is eligible.
 	Leaderless bool
 	// MayBeDown are the brokers whose logs are too short, either because of a hot copy or because of a crash.
 	// Only a controller's metadata shows which.
-	MayBeDown []incident.BrokerRef
+	MayBeDown []model.BrokerRef
 	// ZooKeeper is set if those brokers use ZooKeeper, and HasZooKeeper if its data is among the inputs already.
 	ZooKeeper, HasZooKeeper bool
 	// IsOwnController is set if such a broker is the only controller, so that no newer metadata exist while it is down.
@@ -65,7 +65,7 @@ func (w Wait) Doubts() bool { return w.Forbids() || len(w.MayBeDown) > 0 }
 
 // WaitOf returns the Wait for one partition. The result's MayBeDown lists every broker that might have
 // been down; call Given to remove those that were not.
-func WaitOf(p *incident.Partition) (w Wait) {
+func WaitOf(p *model.Partition) (w Wait) {
 	for _, u := range p.Undetermined {
 		if u.Collect == "" && !u.Unreadable {
 			w.MayBeDown, w.ZooKeeper = Union(w.MayBeDown, u.Broker), p.Cluster.UsesZooKeeper()
@@ -107,7 +107,7 @@ func WaitOf(p *incident.Partition) (w Wait) {
 	return w
 }
 
-func isOnlyController(cl *incident.Cluster, b incident.BrokerRef) bool {
+func isOnlyController(cl *model.Cluster, b model.BrokerRef) bool {
 	if cl == nil || cl.Metadata == nil {
 		return false
 	}
@@ -119,14 +119,14 @@ func isOnlyController(cl *incident.Cluster, b incident.BrokerRef) bool {
 
 // Given removes from MayBeDown the brokers that are proved to have been running. It removes all of them if a
 // controller is among the inputs.
-func (w Wait) Given(copies []incident.HotCopy, controller bool) Wait {
-	w.MayBeDown = slices.DeleteFunc(slices.Clone(w.MayBeDown), func(b incident.BrokerRef) bool {
-		return controller || !slices.ContainsFunc(copies, func(h incident.HotCopy) bool { return h.Broker == b && !h.Proved })
+func (w Wait) Given(copies []model.HotCopy, controller bool) Wait {
+	w.MayBeDown = slices.DeleteFunc(slices.Clone(w.MayBeDown), func(b model.BrokerRef) bool {
+		return controller || !slices.ContainsFunc(copies, func(h model.HotCopy) bool { return h.Broker == b && !h.Proved })
 	})
 	return w
 }
 
-func absentHolders(p *incident.Partition, absent []int32) (out []incident.BrokerRef) {
+func absentHolders(p *model.Partition, absent []int32) (out []model.BrokerRef) {
 	for i := range p.Losses {
 		if l := &p.Losses[i]; l.Counts() {
 			out = Union(out, among(absent, l.AskFor...)...)
@@ -136,7 +136,7 @@ func absentHolders(p *incident.Partition, absent []int32) (out []incident.Broker
 }
 
 // among returns the brokers in ids that are also in absent.
-func among(absent []int32, ids ...int32) (out []incident.BrokerRef) {
+func among(absent []int32, ids ...int32) (out []model.BrokerRef) {
 	for _, id := range ids {
 		if slices.Contains(absent, id) {
 			out = Union(out, BrokerRefs(id)...)
@@ -147,6 +147,6 @@ func among(absent []int32, ids ...int32) (out []incident.BrokerRef) {
 
 // LossUnknown reports whether the loss of an election cannot be predicted, because a replica is missing from the
 // inputs.
-func LossUnknown(l *incident.Leadership) bool {
-	return l.Open() && !slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Leads })
+func LossUnknown(l *model.Leadership) bool {
+	return l.Open() && !slices.ContainsFunc(l.Candidates, func(c model.Candidacy) bool { return c.Leads })
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -23,11 +23,11 @@ const (
 )
 
 // WhereaboutsOf judges a loss that no copy has.
-func WhereaboutsOf(p *incident.Partition, l *incident.Loss) Whereabouts {
+func WhereaboutsOf(p *model.Partition, l *model.Loss) Whereabouts {
 	wasTruncated := slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.ServerLogKind })
 	crash := p.CrashBefore(l)
 	switch {
-	case l.Cause == incident.CauseDamage || l.Cause == incident.CauseMissingRange:
+	case l.Cause == model.CauseDamage || l.Cause == model.CauseMissingRange:
 		return OnNoDisk
 	case l.From == nil || len(l.AskFor) > 0:
 		return WhereaboutsUnknown
@@ -44,8 +44,8 @@ func WhereaboutsOf(p *incident.Partition, l *incident.Loss) Whereabouts {
 }
 
 // KeptInPart returns the end of a log that had the first record of a loss, although kafsck prestart did not keep it.
-func KeptInPart(p *incident.Partition, l *incident.Loss) *logdir.PrestartOrigin {
-	var runs []*incident.Run
+func KeptInPart(p *model.Partition, l *model.Loss) *logdir.PrestartOrigin {
+	var runs []*model.Run
 	if l.Election != nil {
 		runs = append(runs, p.FormerLeader(l.Election.Epoch))
 	} else if crash := p.CrashBefore(l); crash != nil {
@@ -67,7 +67,7 @@ func KeptInPart(p *incident.Partition, l *incident.Loss) *logdir.PrestartOrigin 
 }
 
 // TruncatedBytes estimates the size of all that a start has truncated, if kafsck prestart has kept only a part of it.
-func TruncatedBytes(p *incident.Partition) (most int64) {
+func TruncatedBytes(p *model.Partition) (most int64) {
 	for l := range lists.Pointers(p.Losses) {
 		if !l.Counts() || len(l.HeldBy) > 0 || WhereaboutsOf(p, l) != LeftOutByPrestart {
 			continue
@@ -86,7 +86,7 @@ func TruncatedBytes(p *incident.Partition) (most int64) {
 }
 
 // firstKept returns the first offset of a kept end, or -1 if it was not read.
-func firstKept(p *incident.Partition, kept *logdir.PrestartOrigin) int64 {
+func firstKept(p *model.Partition, kept *logdir.PrestartOrigin) int64 {
 	for c := range p.ReadableCopies {
 		if c.Log.Partition.Origin == kept && len(c.Log.Lineage) > 0 {
 			return c.Log.Lineage[0].From
@@ -95,9 +95,9 @@ func firstKept(p *incident.Partition, kept *logdir.PrestartOrigin) int64 {
 	return -1
 }
 
-func crashedRuns(p *incident.Partition, crash *incident.Crash) (runs []*incident.Run) {
+func crashedRuns(p *model.Partition, crash *model.Crash) (runs []*model.Run) {
 	for _, process := range crash.Processes {
-		if run, found := lists.Find(p.Cluster.Runs[process.Broker], func(r incident.Run) bool { return r.Process == process }); found {
+		if run, found := lists.Find(p.Cluster.Runs[process.Broker], func(r model.Run) bool { return r.Process == process }); found {
 			runs = append(runs, &run)
 		}
 	}
@@ -105,7 +105,7 @@ func crashedRuns(p *incident.Partition, crash *incident.Crash) (runs []*incident
 }
 
 // afterCrash judges the records from an offset on by the logs that the crashed brokers had at their next start.
-func afterCrash(p *incident.Partition, crash *incident.Crash, from int64) Whereabouts {
+func afterCrash(p *model.Partition, crash *model.Crash, from int64) Whereabouts {
 	if crash.Pending || crash.Single {
 		return OnNoDisk
 	}
@@ -126,7 +126,7 @@ func afterCrash(p *incident.Partition, crash *incident.Crash, from int64) Wherea
 }
 
 // afterElection judges a loss by what the former leader has done since.
-func afterElection(p *incident.Partition, l *incident.Loss, wasTruncated bool) Whereabouts {
+func afterElection(p *model.Partition, l *model.Loss, wasTruncated bool) Whereabouts {
 	run := p.FormerLeader(l.Election.Epoch)
 	if run == nil {
 		return WhereaboutsUnknown

@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/internal/testing/scenario"
 )
 
@@ -25,7 +27,7 @@ func TestWhyNoFileHasTheRecords(t *testing.T) {
 		{"No log was longer after a power cut", powerCut + loads(4) + healed, verdict.OnNoDisk},
 		{"A follower's was", powerCut + loads(8) + healed, verdict.TruncatedAtStart},
 		{"Nothing shows the follower's", powerCut + healed, verdict.WhereaboutsUnknown},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) verdict.Whereabouts { return verdict.WhereaboutsOf(p, &p.Losses[0]) })
+	}.Check(t, incident.Options{}, func(p *model.Partition) verdict.Whereabouts { return verdict.WhereaboutsOf(p, &p.Losses[0]) })
 }
 
 func TestAnEarlierLossIsCountedApart(t *testing.T) {
@@ -37,8 +39,8 @@ func TestAnEarlierLossIsCountedApart(t *testing.T) {
 	scenario.Rules[counts]{
 		{"All replicas were in sync between two elections", first + "change isr=1,2,3\n" + second, counts{Own: 4, Earlier: 3}},
 		{"They were not, so it is one incident", first + "change isr=1,2\n" + second, counts{Own: 7}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) counts {
-		gone := verdict.Permanent{Known: new(incident.KnownList)}
+	}.Check(t, incident.Options{}, func(p *model.Partition) counts {
+		gone := verdict.Permanent{Known: new(knownfile.List)}
 		gone.Add(p)
 		gone.Onset.Add(p)
 		return counts{gone.Totals().Committed.Records, gone.Prior(nil).Gone.Committed.Records}

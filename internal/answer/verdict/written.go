@@ -3,7 +3,7 @@ package verdict
 import (
 	"cmp"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 )
 
 const (
@@ -13,7 +13,7 @@ const (
 
 // findPeriods finds when the lost records of a partition were written. For those that no copy has, that is between
 // the last surviving record before them and the crash or election that lost them.
-func findPeriods(p *incident.Partition, f *incident.Facts) {
+func findPeriods(p *model.Partition, f *model.Facts) {
 	if IsInternal(p.Topic) {
 		return
 	}
@@ -22,9 +22,9 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 		switch crash := p.CrashBefore(l); {
 		case LossClass(p, l) < MaybeLost:
 		case len(l.HeldBy) > 0:
-			f.Held = f.Held.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
+			f.Held = f.Held.With(model.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
 		case l.FirstMs > 0:
-			f.Written = f.Written.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
+			f.Written = f.Written.With(model.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
 		case l.From != nil && crash != nil:
 			f.Written = f.Written.With(besideHeld(p, l, periodFrom(p, *l.From, latestTime(crash))))
 		case l.To == nil && crashedSince(p, l.Election): // a replay from an old election on would write all later records twice
@@ -38,7 +38,7 @@ func findPeriods(p *incident.Partition, f *incident.Facts) {
 }
 
 // besideHeld narrows the period of a loss that no copy has by its neighbours that a copy has, which the restore sends.
-func besideHeld(p *incident.Partition, l *incident.Loss, period incident.Period) incident.Period {
+func besideHeld(p *model.Partition, l *model.Loss, period model.Period) model.Period {
 	for _, held := range p.Losses {
 		isWithin := period.FromMs <= held.FirstBatchMs && held.LastMs <= period.ToMs
 		isDated := len(held.HeldBy) > 0 && held.FirstBatchMs > 0 && !held.Estimated
@@ -54,7 +54,7 @@ func besideHeld(p *incident.Partition, l *incident.Loss, period incident.Period)
 }
 
 // unflushed returns when the records were written that a crash may have lost without a trace.
-func unflushed(p *incident.Partition, crash *incident.Crash) (period incident.Period) {
+func unflushed(p *model.Partition, crash *model.Crash) (period model.Period) {
 	switch {
 	case crash.End != nil:
 		period = periodFrom(p, *crash.End, latestTime(crash))
@@ -67,13 +67,13 @@ func unflushed(p *incident.Partition, crash *incident.Crash) (period incident.Pe
 	return period
 }
 
-func crashedSince(p *incident.Partition, e *incident.Election) bool {
+func crashedSince(p *model.Partition, e *model.Election) bool {
 	crash := p.OpenCrash()
 	return e != nil && crash != nil && crash.FirstMs()-p.Cluster.Timing.Unflushed().UsualMs > e.TimeMs
 }
 
 // latestTime returns a time by which a crash had happened.
-func latestTime(c *incident.Crash) int64 {
+func latestTime(c *model.Crash) int64 {
 	if c.Recorded || c.TimeMs < 0 {
 		return c.TimeMs
 	}
@@ -82,8 +82,8 @@ func latestTime(c *incident.Crash) int64 {
 
 // periodFrom returns the period from the newest record below offset until the loss at lostMs. It begins at -1 if there
 // is no such record. Records that have reused the offsets since the loss do not count.
-func periodFrom(p *incident.Partition, offset, lostMs int64) incident.Period {
-	period := incident.Period{FromMs: -1, ToMs: lostMs}
+func periodFrom(p *model.Partition, offset, lostMs int64) model.Period {
+	period := model.Period{FromMs: -1, ToMs: lostMs}
 	beginAt := func(ms int64) {
 		if ms <= lostMs {
 			period.FromMs = max(period.FromMs, ms)
@@ -105,14 +105,14 @@ func periodFrom(p *incident.Partition, offset, lostMs int64) incident.Period {
 // Times says when the lost records of a Case were written.
 type Times struct {
 	// Held covers the lost records that some copy has.
-	Held    incident.Period
+	Held    model.Period
 	byTopic map[string]topicTimes
 }
 
 // topicTimes adds up the facts of a topic. unflushed is of its latest crash only.
-type topicTimes struct{ written, unflushed incident.Period }
+type topicTimes struct{ written, unflushed model.Period }
 
-func (t *Times) add(topic string, f *incident.Facts) {
+func (t *Times) add(topic string, f *model.Facts) {
 	t.Held = t.Held.With(f.Held)
 	if f.Written.FromMs <= 0 && f.Unflushed.FromMs <= 0 {
 		return
@@ -130,15 +130,15 @@ func (t *Times) add(topic string, f *incident.Facts) {
 	t.byTopic[topic] = x
 }
 
-func isNear(a, b incident.Period) bool {
+func isNear(a, b model.Period) bool {
 	return a.FromMs <= b.ToMs+eventGapMs && b.FromMs <= a.ToMs+eventGapMs
 }
 
 // Replay returns the span to replay from upstream. It covers the lost records that no copy has, and those that the same
 // crash may have lost in any topic without a trace. If there are only the latter, it covers those. It leaves out
 // Held, because a replay would write those records twice.
-func (t *Times) Replay() incident.Period {
-	var found, possible incident.Period
+func (t *Times) Replay() model.Period {
+	var found, possible model.Period
 	for _, x := range t.byTopic {
 		found = found.With(x.written)
 		possible = possible.With(x.unflushed)

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // Result is what a check has found.
@@ -25,8 +26,8 @@ type Result struct {
 	Misfits []string
 }
 
-var damage = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.ZeroTail, replica.TornTail, replica.EmbeddedBatch,
-	replica.BaseOutOfLine, replica.EpochOutOfLine, replica.Backwards, replica.BelowSegment}
+var damage = []anomaly.Kind{anomaly.BadChecksum, anomaly.JunkBytes, anomaly.ZeroHole, anomaly.ZeroTail, anomaly.TornTail, anomaly.EmbeddedBatch,
+	anomaly.BaseOutOfLine, anomaly.EpochOutOfLine, anomaly.Backwards, anomaly.BelowSegment}
 
 // Check checks the segment of a directory that has some base offset.
 func Check(ctx context.Context, dir *logdir.Partition, base int64) (r Result, err error) {
@@ -35,7 +36,7 @@ func Check(ctx context.Context, dir *logdir.Partition, base int64) (r Result, er
 	if err != nil {
 		return r, err
 	}
-	r.IsDamaged = log.LogEndOffset > end || log.Anomalies.Any(func(a replica.Anomaly) bool { return slices.Contains(damage, a.Kind) })
+	r.IsDamaged = log.LogEndOffset > end || log.Anomalies.Any(func(a anomaly.Anomaly) bool { return slices.Contains(damage, a.Kind) })
 	if end == math.MaxInt64 && !dir.LogDir.CleanShutdown {
 		return r, nil
 	}
@@ -74,10 +75,10 @@ func alone(dir *logdir.Partition, base int64) (source replica.Source, end int64)
 }
 
 // misfit returns the name of the file that an anomaly shows to be missing or wrong, or "".
-func misfit(a *replica.Anomaly, base int64) string {
+func misfit(a *anomaly.Anomaly, base int64) string {
 	named := func(ext string) string { return fmt.Sprintf("%020d%s", base, ext) }
 	switch {
-	case a.Kind == replica.NotCompared:
+	case a.Kind == anomaly.NotCompared:
 		return ""
 	case a.File != nil && a.File.Kind == logdir.KindProducerSnapshot:
 		if a.File.BaseOffset > base {
@@ -86,11 +87,11 @@ func misfit(a *replica.Anomaly, base int64) string {
 	case a.Segment != 0:
 	case a.File != nil:
 		return a.File.Name
-	case a.Kind == replica.IndexMissing:
+	case a.Kind == anomaly.IndexMissing:
 		return named(".index")
-	case a.Kind == replica.TimeIndexMissing:
+	case a.Kind == anomaly.TimeIndexMissing:
 		return named(".timeindex")
-	case a.Kind == replica.TxnIndexMismatch, a.Kind == replica.TxnIndexBehind:
+	case a.Kind == anomaly.TxnIndexMismatch, a.Kind == anomaly.TxnIndexBehind:
 		return named(".txnindex")
 	}
 	return ""

@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/base/threshold"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 var (
@@ -63,7 +64,7 @@ func (l *ownLog) firstToRead(ctx context.Context, end *logdir.Partition) (*Batch
 
 // MayLackShared reports whether a log has damage or a gap at offsets of a kept end, which may have those records intact.
 func MayLackShared(own *replica.Log) bool {
-	return own.Anomalies.Any(func(a replica.Anomaly) bool {
+	return own.Anomalies.Any(func(a anomaly.Anomaly) bool {
 		return a.File == nil && slices.ContainsFunc(own.Partition.Prestart, func(end *logdir.Partition) bool {
 			return len(end.Segments) > 0 && a.From < end.Origin.Last.End && end.Segments[0].BaseOffset < a.To
 		})

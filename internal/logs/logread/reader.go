@@ -6,6 +6,7 @@ import (
 	"iter"
 
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Reader remembers the first failed read. It is not safe for concurrent use.
@@ -37,12 +38,12 @@ func Each[T any](r *Reader, seq iter.Seq2[T, error]) iter.Seq[T] {
 }
 
 // Blocks yields the blocks that hold an offset in [from, to), in file order.
-func (r *Reader) Blocks(l *replica.Log, from, to int64) iter.Seq[replica.Block] {
+func (r *Reader) Blocks(l *replica.Log, from, to int64) iter.Seq[block.Block] {
 	return Each(r, l.Blocks(from, to))
 }
 
 // Find returns the first block at an offset that match accepts, or nil.
-func (r *Reader) Find(l *replica.Log, offset int64, match func(*replica.Block) bool) *replica.Block {
+func (r *Reader) Find(l *replica.Log, offset int64, match func(*block.Block) bool) *block.Block {
 	for b := range r.Blocks(l, offset, offset+1) {
 		if match(&b) {
 			return &b
@@ -52,8 +53,8 @@ func (r *Reader) Find(l *replica.Log, offset int64, match func(*replica.Block) b
 }
 
 // Cursor steps through blocks. The caller must stop it.
-func Cursor(blocks iter.Seq[replica.Block]) *replica.Cursor {
-	return replica.NewCursor(func(yield func(replica.Block, error) bool) {
-		blocks(func(b replica.Block) bool { return yield(b, nil) })
+func Cursor(blocks iter.Seq[block.Block]) *replica.Cursor {
+	return replica.NewCursor(func(yield func(block.Block, error) bool) {
+		blocks(func(b block.Block) bool { return yield(b, nil) })
 	})
 }

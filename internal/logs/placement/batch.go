@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Class says whether a batch can be used at its offset, or why not.
@@ -24,7 +24,7 @@ const (
 
 // Batch is a block of a log together with its Class.
 type Batch struct {
-	replica.Block
+	block.Block
 	Class Class
 	// Relocated marks a WrongOffset batch whose true offsets are known and are in Base and Last.
 	Relocated bool
@@ -59,8 +59,8 @@ const (
 )
 
 const (
-	corrupt = replica.BadCRC | replica.Unreadable
-	flawed  = corrupt | replica.SuspectBase | replica.Misplaced
+	corrupt = block.BadCRC | block.Unreadable
+	flawed  = corrupt | block.SuspectBase | block.Misplaced
 
 	// These are the fewest bytes that one offset occupies: a message of format 0 with its framing,
 	// and a record of format 2.
@@ -70,7 +70,7 @@ const (
 func (b *Batch) passesCRC() bool { return b.header >= overlong }
 
 // refute takes a batch out of consideration because its offset is wrong.
-func (b *Batch) refute() { b.Class, b.Flaws = 0, b.Flaws|replica.SuspectBase }
+func (b *Batch) refute() { b.Class, b.Flaws = 0, b.Flaws|block.SuspectBase }
 
 func (b *Batch) first() int64 {
 	if b.passesCRC() {
@@ -103,14 +103,14 @@ func (b *Batch) after(weak bool) edge {
 }
 
 // Flawless reports whether a block has no known flaw in its bytes or its offsets.
-func Flawless(b *replica.Block) bool { return b.Flaws&flawed == 0 && possible(b) }
+func Flawless(b *block.Block) bool { return b.Flaws&flawed == 0 && possible(b) }
 
 // Records returns the record count in the header, limited to the number of offsets.
-func Records(b *replica.Block) int64 { return max(0, min(int64(b.Records), b.WrittenSpan())) }
+func Records(b *block.Block) int64 { return max(0, min(int64(b.Records), b.WrittenSpan())) }
 
 // possible reports whether b's offsets are in the range that a log can have. Package replica clamps
 // offsets at 2^63−2, so that value means that they overflowed.
-func possible(b *replica.Block) bool {
+func possible(b *block.Block) bool {
 	return b.Base >= 0 && b.Last >= b.Base && b.Last < math.MaxInt64-1
 }
 

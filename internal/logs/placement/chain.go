@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Confirmed yields all blocks of a surveyed log. A batch is usable only if something confirms its offset:
@@ -34,9 +34,9 @@ func (l *Log) Confirmed() iter.Seq[*Batch] {
 
 // assess judges a block on its own, without looking at its neighbours. end is the offset after the
 // last usable batch.
-func (l *Log) assess(block replica.Block, end int64) *Batch {
-	b, width := &Batch{Block: block, claimed: block.Base}, block.WrittenSpan()
-	b.Flaws &^= replica.Misplaced // the order stage decides this again
+func (l *Log) assess(blk block.Block, end int64) *Batch {
+	b, width := &Batch{Block: blk, claimed: blk.Base}, blk.WrittenSpan()
+	b.Flaws &^= block.Misplaced // the order stage decides this again
 	outOfRange := b.Flaws&corrupt == 0 && !possible(&b.Block) && validWidth(width) && l.Segments[b.Segment].BaseOffset <= math.MaxInt64-math.MaxInt32
 	if outOfRange {
 		b.Base, b.Last = -width, -1
@@ -46,13 +46,13 @@ func (l *Log) assess(block replica.Block, end int64) *Batch {
 		if b.header = intact; l.Narrow(&b.Block) {
 			b.header = overlong
 		}
-		b.Relocated = b.Flaws&replica.SuspectBase != 0 // corrected from the offsets inside a legacy wrapper
+		b.Relocated = b.Flaws&block.SuspectBase != 0 // corrected from the offsets inside a legacy wrapper
 		if l.inIsland(&b.Block) && l.evidence[PlaceOf(&b.Block)] != confirmed {
 			b.support, b.Class = nested, Unconfirmed
 		} else if b.Relocated || outOfRange || l.displaced(&b.Block, end) {
 			b.support = refuted
 		}
-	case b.Flaws&flawed == replica.BadCRC && b.WrittenBase >= 0 && validWidth(width) && b.WrittenBase <= math.MaxInt64-1-width:
+	case b.Flaws&flawed == block.BadCRC && b.WrittenBase >= 0 && validWidth(width) && b.WrittenBase <= math.MaxInt64-1-width:
 		b.header = readable
 	}
 	return b
@@ -61,14 +61,14 @@ func (l *Log) assess(block replica.Block, end int64) *Batch {
 // displaced reports whether a batch cannot be at the offset in its header. That is so if other
 // evidence refutes the offset, if the batch claims the segment's base offset although other bytes
 // precede it, or if the offset is too far above the segment's base to fit in an index entry.
-func (l *Log) displaced(b *replica.Block, end int64) bool {
+func (l *Log) displaced(b *block.Block, end int64) bool {
 	base := l.Segments[b.Segment].BaseOffset
 	if l.evidence[PlaceOf(b)] == refuted || l.astray[PlaceOf(b)] {
 		return true
 	}
 	claimsSegmentStart := b.Position > 0 && b.Base == base && end <= base
 	beyondIndexRange := b.Base > base && b.Base-base > math.MaxInt32
-	return b.Flaws&(corrupt|replica.SuspectBase) == 0 && (claimsSegmentStart || beyondIndexRange)
+	return b.Flaws&(corrupt|block.SuspectBase) == 0 && (claimsSegmentStart || beyondIndexRange)
 }
 
 // maxChained bounds the blocks that wait for a confirmed successor.

@@ -7,13 +7,13 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logseek"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // query is an intact batch whose offset its neighbours do not confirm. Block has the offset that
 // the header claims.
 type query struct {
-	replica.Block
+	block.Block
 	log       *Log
 	rejected  bool // it is unusable unless other evidence confirms it
 	nested    bool // it lies in an island, so equal bytes elsewhere or a checkpoint prove nothing
@@ -90,7 +90,7 @@ func (l *Log) consultFiles(queries []*query) {
 // that begins or ends with the same offset at the same position of the same segment.
 func consultCopies(logs []*Log, queries []*query) {
 	type boundary struct{ segmentBase, position, offset int64 }
-	boundaries := func(l *Log, b *replica.Block) (start, end boundary) {
+	boundaries := func(l *Log, b *block.Block) (start, end boundary) {
 		base := l.Segments[b.Segment].BaseOffset
 		return boundary{base, b.Position, b.Base}, boundary{base, b.Position + b.Length, b.Next()}
 	}
@@ -130,7 +130,7 @@ func (q *query) sight(l *Log, b *Batch) {
 		}
 	case base == q.Base:
 		q.confirmed = q.confirmed || !q.nested || b.support == confirmed && b.passesCRC()
-	case b.passesCRC() && b.Flaws&replica.SuspectBase == 0 && !q.Legacy && b.Last-b.Base == q.Last-q.Base && len(q.sightings) < maxSightings:
+	case b.passesCRC() && b.Flaws&block.SuspectBase == 0 && !q.Legacy && b.Last-b.Base == q.Last-q.Base && len(q.sightings) < maxSightings:
 		q.sightings = append(q.sightings, sighting{l, base, b.support == confirmed || l.EpochMatches(&b.Block) && !q.log.EpochMatches(&q.Block)})
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"sort"
 
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Place is where a batch begins.
@@ -20,10 +20,10 @@ type Extent struct {
 }
 
 // PlaceOf returns where b begins.
-func PlaceOf(b *replica.Block) Place { return Place{b.Segment, b.Position} }
+func PlaceOf(b *block.Block) Place { return Place{b.Segment, b.Position} }
 
 // ExtentOf returns the bytes of b.
-func ExtentOf(b *replica.Block) Extent { return Extent{PlaceOf(b), b.Length} }
+func ExtentOf(b *block.Block) Extent { return Extent{PlaceOf(b), b.Length} }
 
 // Compare orders places as a log is read.
 func (p Place) Compare(o Place) int {
@@ -34,7 +34,7 @@ func (p Place) Compare(o Place) int {
 func (e Extent) End() Place { return Place{e.Segment, e.Position + e.Length} }
 
 // Adjacent reports whether b begins at the byte where a ends.
-func Adjacent(a, b *replica.Block) bool { return ExtentOf(a).End() == PlaceOf(b) }
+func Adjacent(a, b *block.Block) bool { return ExtentOf(a).End() == PlaceOf(b) }
 
 // Search returns the index of the first extent in a sorted list that ends after p, and reports
 // whether that extent contains p.

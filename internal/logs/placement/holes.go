@@ -3,7 +3,7 @@ package placement
 import (
 	"slices"
 
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // holeCounter decides whether a log has the gaps in its offsets (holes) that compaction leaves. A
@@ -19,13 +19,13 @@ type holeCounter struct {
 
 	run        int   // the length of the current run of adjacent blocks
 	pending    []int // the run index of each block after a hole, kept until two more blocks have followed
-	prev       replica.Block
+	prev       block.Block
 	joined     bool // prev started exactly where its predecessor ended
 	afterJoint bool // the block before the last pending hole was a joint
 }
 
 // add takes the next block that passes its CRC. base is the base offset of its segment.
-func (h *holeCounter) add(b *replica.Block, base int64) {
+func (h *holeCounter) add(b *block.Block, base int64) {
 	joined := false
 	switch {
 	case h.run == 0 || !Adjacent(&h.prev, b):
@@ -57,7 +57,7 @@ func (h *holeCounter) add(b *replica.Block, base int64) {
 
 // addDamaged takes a block whose only flaw is a failed CRC. The block is counted if the offsets in
 // its header continue the current run.
-func (h *holeCounter) addDamaged(b *replica.Block) {
+func (h *holeCounter) addDamaged(b *block.Block) {
 	if h.run > 0 && Adjacent(&h.prev, b) && b.WrittenBase == h.prev.Next() && validWidth(b.WrittenSpan()) {
 		b.Base, b.Last = b.WrittenBase, b.WrittenBase+b.WrittenSpan()-1
 		h.add(b, -1)

@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/logseek"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // MaxValueBytes is the most that a record can hold: the default of socket.request.max.bytes.
@@ -31,13 +32,13 @@ type island struct {
 // end of the log.
 type islandFinder struct {
 	log     *Log
-	suspect func(i *island, left, right bool, next *replica.Block) bool
+	suspect func(i *island, left, right bool, next *block.Block) bool
 	current island
 	found   []Extent
 }
 
 // add takes the next intact batch in file order, or nil at the end of the log.
-func (f *islandFinder) add(b *replica.Block) {
+func (f *islandFinder) add(b *block.Block) {
 	i := &f.current
 	if i.batches > 0 && b != nil && i.End() == PlaceOf(b) {
 		i.Length, i.To, i.batches = i.Length+b.Length, b.Next(), i.batches+1
@@ -62,7 +63,7 @@ func (f *islandFinder) add(b *replica.Block) {
 // needsConfirmation reports whether Confirmed must treat an island as doubtful, so that each of its
 // batches needs an index entry or another replica to confirm it. An island of a single batch is
 // doubtful even if only one side has no offset missing.
-func (l *Log) needsConfirmation(i *island, left, right bool, next *replica.Block) bool {
+func (l *Log) needsConfirmation(i *island, left, right bool, next *block.Block) bool {
 	fitsInRecord := i.junk >= l.minBatch() && i.Length <= MaxValueBytes
 	nothingMissing := left && (right || next == nil)
 	return fitsInRecord && (nothingMissing || i.batches == 1 && (left || right))
@@ -73,7 +74,7 @@ func (l *Log) needsConfirmation(i *island, left, right bool, next *replica.Block
 // segment end or a misplaced write could also explain the damage.
 func (l *Log) unindexedIslands(batches iter.Seq[Batch]) []Extent {
 	other := Place{Segment: -1} // the latest sign of another kind of damage
-	f := islandFinder{log: l, suspect: func(i *island, left, right bool, next *replica.Block) bool {
+	f := islandFinder{log: l, suspect: func(i *island, left, right bool, next *block.Block) bool {
 		return i.junk >= batch.HeaderSize+minRecord-1 && // the enclosing record needs one more byte, after its value
 			(left || right) && (next == nil || next.Segment == i.Segment) && other.Compare(i.before.Place) < 0 && !l.indexed(i)
 	}}
@@ -113,7 +114,7 @@ func (l *Log) indexed(i *island) bool {
 	return false
 }
 
-func (l *Log) inIsland(b *replica.Block) bool {
+func (l *Log) inIsland(b *block.Block) bool {
 	_, inside := Search(l.islands, PlaceOf(b))
 	return inside
 }

@@ -9,6 +9,8 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // maxTracked bounds each collection of individual batches that is held in memory.
@@ -20,7 +22,7 @@ type Log struct {
 	Epochs epoch.Cache // its leader-epoch-checkpoint; nil if absent or malformed
 	// Swaps are the neighbours that changed places. Iterators yield them in offset order, with the
 	// positions that they should have; Stored finds their bytes.
-	Swaps [][2]replica.Block
+	Swaps [][2]block.Block
 
 	// TrustUnreadBelow is an offset. Below it, Plausible does not read the ranges that a quick read
 	// skipped, and yields each of them as one usable block.
@@ -65,14 +67,14 @@ func open(r *logread.Reader, log *replica.Log, others []*replica.Log, strict boo
 	if f := log.Partition.Epochs; f != nil && f.Malformed == nil {
 		l.Epochs = epoch.Load(f.Entries)
 	}
-	if !log.Ascending || l.has(replica.BaseOutOfLine) {
+	if !log.Ascending || l.has(anomaly.BaseOutOfLine) {
 		l.findSwaps(others, strict)
 	}
 	return l
 }
 
-func (l *Log) has(kinds ...replica.AnomalyKind) bool {
-	return slices.ContainsFunc(kinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
+func (l *Log) has(kinds ...anomaly.Kind) bool {
+	return slices.ContainsFunc(kinds, func(k anomaly.Kind) bool { return l.Anomalies.Counts[k] > 0 })
 }
 
 // endsAt reports whether the recovery point or the high watermark equals offset. Both always lie at
@@ -82,27 +84,27 @@ func (l *Log) endsAt(offset int64) bool {
 }
 
 // EpochMatches reports whether the epoch checkpoint assigns b's offsets to b's epoch.
-func (l *Log) EpochMatches(b *replica.Block) bool {
+func (l *Log) EpochMatches(b *block.Block) bool {
 	return l.Epochs.EpochFor(b.Base) == b.Epoch && l.Epochs.EpochFor(b.Last) == b.Epoch
 }
 
 // Plausible yields all blocks. A batch is usable unless something contradicts its offset.
 func (l *Log) Plausible() iter.Seq[Batch] {
 	all := func(yield func(Batch) bool) {
-		for block := range logread.Each(l.read, l.BlocksAroundUnread(l.TrustUnreadBelow)) {
-			if s, ok := l.settled[PlaceOf(&block)]; ok {
-				block = s.Block
+		for blk := range logread.Each(l.read, l.BlocksAroundUnread(l.TrustUnreadBelow)) {
+			if s, ok := l.settled[PlaceOf(&blk)]; ok {
+				blk = s.Block
 			}
-			b, base := Batch{Block: block, Class: Usable}, l.Segments[block.Segment].BaseOffset
+			b, base := Batch{Block: blk, Class: Usable}, l.Segments[blk.Segment].BaseOffset
 			if b.Legacy && b.Base < base && base <= b.Last { // a wrapper's first offset is only a guess
 				b.Base = base
 			}
 			switch {
 			case b.Flaws&corrupt != 0 && !b.Astray():
 				b.Class = Damaged
-			case b.Flaws&replica.Misplaced != 0:
+			case b.Flaws&block.Misplaced != 0:
 				b.Class = Duplicate
-			case b.Flaws&replica.SuspectBase != 0 || b.Base < base:
+			case b.Flaws&block.SuspectBase != 0 || b.Base < base:
 				b.Class = WrongOffset
 			case l.inIsland(&b.Block):
 				b.Class = Unconfirmed
@@ -120,11 +122,11 @@ func (l *Log) Plausible() iter.Seq[Batch] {
 
 // Claimed yields the blocks from an offset on, or all blocks if the log's offsets do not ascend.
 // The blocks have the offsets that their headers claim, not those that package replica inferred.
-func (l *Log) Claimed(from int64) iter.Seq[replica.Block] {
+func (l *Log) Claimed(from int64) iter.Seq[block.Block] {
 	if !l.Ascending || len(l.Swaps) > 0 {
 		from = math.MinInt64
 	}
-	return func(yield func(replica.Block) bool) {
+	return func(yield func(block.Block) bool) {
 		for b := range l.read.Blocks(l.Log, from, math.MaxInt64) {
 			if s := l.settled[PlaceOf(&b)]; s.swapped {
 				b = s.Block
@@ -132,16 +134,16 @@ func (l *Log) Claimed(from int64) iter.Seq[replica.Block] {
 			width := b.WrittenSpan()
 			if b.Astray() {
 				l.astray[PlaceOf(&b)] = true
-				b.Flaws, b.Epoch = b.Flaws&^(replica.Unreadable|replica.SuspectBase), b.WrittenEpoch
+				b.Flaws, b.Epoch = b.Flaws&^(block.Unreadable|block.SuspectBase), b.WrittenEpoch
 				b.Base, b.Last = b.WrittenBase, b.WrittenBase+min(width-1, math.MaxInt64-1-b.WrittenBase)
 			}
-			if b.Flaws&replica.SuspectBase != 0 && width > 0 && b.WrittenBase <= math.MaxInt64-width {
+			if b.Flaws&block.SuspectBase != 0 && width > 0 && b.WrittenBase <= math.MaxInt64-width {
 				b.Base, b.Last = b.WrittenBase, b.WrittenBase+width-1
-				b.Flaws &^= replica.SuspectBase
+				b.Flaws &^= block.SuspectBase
 			}
 			if inner, ok := l.wrapped[PlaceOf(&b)]; ok {
 				if b.Base, b.Last = inner[0], inner[1]; b.Last != b.WrittenBase+width-1 {
-					b.Flaws |= replica.SuspectBase
+					b.Flaws |= block.SuspectBase
 				}
 			}
 			if !yield(b) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/base/lists"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 const (
@@ -92,7 +92,7 @@ func (o *order) classify(b *Batch) Class {
 		return b.Class
 	case b.Flaws&corrupt != 0:
 		return Damaged
-	case b.Flaws&replica.SuspectBase != 0:
+	case b.Flaws&block.SuspectBase != 0:
 		return WrongOffset
 	case !possible(&b.Block):
 		return Impossible

@@ -7,11 +7,13 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/logs/logread"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // offsetAnomalies are the anomalies that put the offsets of a log in doubt.
-var offsetAnomalies = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.EmbeddedBatch,
-	replica.BaseOutOfLine, replica.Backwards, replica.Gap, replica.SegmentGap, replica.BelowSegment}
+var offsetAnomalies = []anomaly.Kind{anomaly.BadChecksum, anomaly.JunkBytes, anomaly.ZeroHole, anomaly.EmbeddedBatch,
+	anomaly.BaseOutOfLine, anomaly.Backwards, anomaly.Gap, anomaly.SegmentGap, anomaly.BelowSegment}
 
 // Survey gathers the evidence that Confirmed needs from all copies of a partition. compactPolicy
 // says that the topic is known to be compacted.
@@ -43,9 +45,9 @@ func Survey(r *logread.Reader, copies []*replica.Log, compactPolicy bool) (logs 
 // is the only one with fewer records than offsets.
 func (l *Log) inspect(tooWide map[batchKey]int64) bool {
 	l.suspect, l.cleaned = l.has(offsetAnomalies...), l.Sparse
-	var last *replica.Block
+	var last *block.Block
 	if end := l.LogEndOffset; end > 0 && l.Sparse {
-		last = l.read.Find(l.Log, end-1, func(b *replica.Block) bool { return Flawless(b) && b.Next() == end && NeededWidth(b) > 0 })
+		last = l.read.Find(l.Log, end-1, func(b *block.Block) bool { return Flawless(b) && b.Next() == end && NeededWidth(b) > 0 })
 	}
 	if !l.suspect && !l.HasLegacy && last == nil {
 		return false
@@ -55,9 +57,9 @@ func (l *Log) inspect(tooWide map[batchKey]int64) bool {
 	islands := islandFinder{log: l, suspect: l.needsConfirmation}
 	unpack := batch.NewDecompressor(0)
 	for b := range l.Claimed(math.MinInt64) {
-		l.compressed = l.compressed || b.Flaws&replica.Unreadable == 0 && b.Codec != batch.None
-		switch b.Flaws & (corrupt | replica.SuspectBase) {
-		case replica.BadCRC:
+		l.compressed = l.compressed || b.Flaws&block.Unreadable == 0 && b.Codec != batch.None
+		switch b.Flaws & (corrupt | block.SuspectBase) {
+		case block.BadCRC:
 			holes.addDamaged(&b)
 		case 0:
 			if b.Legacy && b.Codec != batch.None && max(len(l.wrapped), len(l.evidence)) < maxTracked {
@@ -82,7 +84,7 @@ func (l *Log) inspect(tooWide map[batchKey]int64) bool {
 }
 
 // openWrapper takes the offsets of a compressed message of format 0 or 1 from the messages inside it.
-func (l *Log) openWrapper(b *replica.Block, unpack *batch.Decompressor) {
+func (l *Log) openWrapper(b *block.Block, unpack *batch.Decompressor) {
 	raw, err := l.ReadRaw(b.Segment, b.Position, b.Length, nil)
 	if !l.read.Check(err) {
 		return
@@ -112,7 +114,7 @@ func (l *Log) measure() {
 	l.Usable = none
 	end, recount := int64(math.MinInt64), l.suspect
 	for b := range l.Claimed(math.MinInt64) {
-		if b.Flaws&flawed == replica.Misplaced && b.Position == 0 && b.Base >= l.Segments[b.Segment].BaseOffset && b.Base < end {
+		if b.Flaws&flawed == block.Misplaced && b.Position == 0 && b.Base >= l.Segments[b.Segment].BaseOffset && b.Base < end {
 			for i := range b.Segment {
 				l.shadowedAt[i] = min(l.shadowedAt[i], b.Base)
 			}
@@ -138,7 +140,7 @@ func (l *Log) measure() {
 
 // count adds a usable batch to the totals. A swapped batch is counted as rejected, because it does
 // not lie in its proper place.
-func (l *Log) count(b *replica.Block) {
+func (l *Log) count(b *block.Block) {
 	t := &l.Usable
 	t.From, t.To = min(t.From, b.Base), max(t.To, b.Next())
 	if _, swapped := Search(l.shifted, PlaceOf(b)); swapped {

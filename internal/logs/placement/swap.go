@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // settledBlock is the corrected form of a block that was out of order.
 type settledBlock struct {
-	replica.Block
+	block.Block
 	swapped bool
 }
 
@@ -29,19 +30,19 @@ type shiftedExtent struct {
 //
 // If strict, a swap also needs epochs that ascend afterwards: a header with one wrong field confirms nothing.
 func (l *Log) findSwaps(others []*replica.Log, strict bool) {
-	var first replica.Block
+	var first block.Block
 	end, floor := l.Segments[0].BaseOffset, int32(math.MinInt32) // end offset and epoch of the last flawless batch before first
 	swapped, refutedEnd := false, int64(math.MinInt64)
 	for second := range l.read.Blocks(l.Log, math.MinInt64, math.MaxInt64) {
-		was := [2]replica.Block{first, second}
-		if second.Flaws == replica.SuspectBase && second.WrittenBase == end && end+second.WrittenSpan() == first.Base {
-			second.Flaws, second.Base, second.Last = replica.Misplaced, end, first.Base-1 // it only fitted after first by chance
+		was := [2]block.Block{first, second}
+		if second.Flaws == block.SuspectBase && second.WrittenBase == end && end+second.WrittenSpan() == first.Base {
+			second.Flaws, second.Base, second.Last = block.Misplaced, end, first.Base-1 // it only fitted after first by chance
 		}
 		if second.Base < refutedEnd && second.Base >= max(end, first.Next()) {
-			second.Flaws &^= replica.Misplaced // it was only out of order relative to a refuted offset
+			second.Flaws &^= block.Misplaced // it was only out of order relative to a refuted offset
 		}
 		intactPair := first.Length > 0 && first.Whole() && Adjacent(&first, &second) && !first.Legacy && !second.Legacy
-		onlyMisplaced := second.Flaws&^replica.SuspectEpoch == replica.Misplaced
+		onlyMisplaced := second.Flaws&^block.SuspectEpoch == block.Misplaced
 		inGapBeforeFirst := second.Base >= end && first.Base > end
 		stepsBack := intactPair && onlyMisplaced && inGapBeforeFirst
 		epochsFit := stepsBack && floor <= second.WrittenEpoch && second.WrittenEpoch <= first.WrittenEpoch && first.WrittenEpoch <= l.LatestEpoch()
@@ -49,10 +50,10 @@ func (l *Log) findSwaps(others []*replica.Log, strict bool) {
 			l.swap(&first, &second, epochsFit)
 		} else if first.Base < was[0].Base {
 			if refutedEnd = max(refutedEnd, was[0].Next()); epochsFit {
-				second.Flaws, second.Epoch = second.Flaws&^replica.SuspectEpoch, second.WrittenEpoch
+				second.Flaws, second.Epoch = second.Flaws&^block.SuspectEpoch, second.WrittenEpoch
 			}
 		}
-		for i, b := range [2]replica.Block{first, second} {
+		for i, b := range [2]block.Block{first, second} {
 			if b != was[i] {
 				l.settled[PlaceOf(&was[i])] = settledBlock{b, swapped}
 			}
@@ -69,8 +70,8 @@ func (l *Log) findSwaps(others []*replica.Log, strict bool) {
 
 // confirmLast gives the last batch of the log the offset in its header, if another copy has it there. Without that
 // copy, a gap before it looks like a flipped bit.
-func (l *Log) confirmLast(b replica.Block, others []*replica.Log) {
-	if b.Flaws != replica.SuspectBase || b.WrittenBase < b.Base {
+func (l *Log) confirmLast(b block.Block, others []*replica.Log) {
+	if b.Flaws != block.SuspectBase || b.WrittenBase < b.Base {
 		return
 	}
 	b.Flaws = 0
@@ -82,25 +83,25 @@ func (l *Log) confirmLast(b replica.Block, others []*replica.Log) {
 }
 
 // arbitrate reports whether two batches are swapped. If not, it marks those that other copies refute.
-func (l *Log) arbitrate(first, second *replica.Block, end int64, others []*replica.Log) bool {
+func (l *Log) arbitrate(first, second *block.Block, end int64, others []*replica.Log) bool {
 	a, b := l.lookUp(first, end, first.Next(), others), l.lookUp(second, end, first.Next(), others)
 	fills := second.Base == end && second.Next() == first.Base
 	switch {
 	case a == refuted && b == refuted:
-		first.Flaws, second.Flaws = replica.SuspectBase, replica.SuspectBase
+		first.Flaws, second.Flaws = block.SuspectBase, block.SuspectBase
 	case second.Next() <= first.Base && (fills || a == confirmed && b == confirmed):
 		return true
 	case a == refuted && (second.Base > end || b == confirmed):
-		first.Flaws |= replica.SuspectBase
+		first.Flaws |= block.SuspectBase
 		first.Base, first.Last = end, second.Base-1
-		second.Flaws &^= replica.Misplaced
+		second.Flaws &^= block.Misplaced
 	}
 	return false
 }
 
 // lookUp searches the offsets [from, to) of the other copies for b, and returns whether they
 // confirm or refute b's offset.
-func (l *Log) lookUp(b *replica.Block, from, to int64, others []*replica.Log) (result support) {
+func (l *Log) lookUp(b *block.Block, from, to int64, others []*replica.Log) (result support) {
 	for _, o := range others {
 		for x := range l.read.Blocks(o, from, max(to, b.Next())) {
 			switch same := x.CRC == b.CRC && x.Length == b.Length; {
@@ -118,16 +119,16 @@ func (l *Log) lookUp(b *replica.Block, from, to int64, others []*replica.Log) (r
 }
 
 // swap exchanges two batches and their positions.
-func (l *Log) swap(first, second *replica.Block, epochsFit bool) {
+func (l *Log) swap(first, second *block.Block, epochsFit bool) {
 	*first, *second = *second, *first
 	first.Position, second.Position = second.Position, second.Position+first.Length
-	first.Flaws &^= replica.Misplaced
+	first.Flaws &^= block.Misplaced
 	if epochsFit {
-		for _, b := range []*replica.Block{first, second} { // only their order made the epochs suspect
-			b.Flaws, b.Epoch = b.Flaws&^replica.SuspectEpoch, b.WrittenEpoch
+		for _, b := range []*block.Block{first, second} { // only their order made the epochs suspect
+			b.Flaws, b.Epoch = b.Flaws&^block.SuspectEpoch, b.WrittenEpoch
 		}
 	}
-	l.Swaps = append(l.Swaps, [2]replica.Block{*first, *second})
+	l.Swaps = append(l.Swaps, [2]block.Block{*first, *second})
 	l.shifted = append(l.shifted, shiftedExtent{ExtentOf(first), second.Length}, shiftedExtent{ExtentOf(second), -first.Length})
 }
 

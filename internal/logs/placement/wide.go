@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // thinFinder examines thin batches, which have fewer records than offsets, and separates those that
@@ -20,7 +20,7 @@ type thinFinder struct {
 }
 
 type thinBatch struct {
-	replica.Block
+	block.Block
 	recordsEnd int64
 	overlaps   int  // how many later batches begin between recordsEnd and its last offset
 	continued  bool // the adjacent batch begins at recordsEnd
@@ -30,7 +30,7 @@ type thinBatch struct {
 const maxOpenThin = 16
 
 // add takes the next intact batch in file order.
-func (f *thinFinder) add(b *replica.Block) {
+func (f *thinFinder) add(b *block.Block) {
 	for i := range f.open {
 		if t := &f.open[i]; t.recordsEnd <= b.Base && b.Base < t.Next() {
 			t.overlaps++
@@ -57,7 +57,7 @@ func (f *thinFinder) retire(keep int) {
 // tooWide returns the thin batches whose last offset is wrong. In a log without gaps, one
 // overlapping batch is enough to show that. In a log with gaps it takes two, or one that begins
 // exactly where the thin batch's records end.
-func (f *thinFinder) tooWide(sparse bool) (out []replica.Block) {
+func (f *thinFinder) tooWide(sparse bool) (out []block.Block) {
 	f.retire(0)
 	for _, t := range f.overlapped {
 		if !sparse && f.count == len(f.overlapped) || t.continued || t.overlaps > 1 {
@@ -67,13 +67,13 @@ func (f *thinFinder) tooWide(sparse bool) (out []replica.Block) {
 	return out
 }
 
-func isThin(b *replica.Block) bool {
+func isThin(b *block.Block) bool {
 	return !b.Legacy && !b.Control() && b.Records == 0 || NeededWidth(b) > 0
 }
 
 // NeededWidth returns how many offsets the records of a batch need. It returns 0 unless the header
 // claims more offsets than that.
-func NeededWidth(b *replica.Block) int64 {
+func NeededWidth(b *block.Block) int64 {
 	n := int64(b.Records)
 	if b.Codec == batch.None {
 		n = min(n, (b.Length-batch.HeaderSize)/minRecord)
@@ -85,7 +85,7 @@ func NeededWidth(b *replica.Block) int64 {
 }
 
 // Narrow corrects the last offset of a TooWide batch and reports whether b is one.
-func (l *Log) Narrow(b *replica.Block) bool {
+func (l *Log) Narrow(b *block.Block) bool {
 	n := l.widths[PlaceOf(b)]
 	if n > 0 {
 		b.Last = b.Base + n - 1
@@ -98,7 +98,7 @@ type batchKey struct {
 	crc          uint32
 }
 
-func keyOf(b *replica.Block) batchKey { return batchKey{b.Base, b.Length, b.CRC} }
+func keyOf(b *block.Block) batchKey { return batchKey{b.Base, b.Length, b.CRC} }
 
 // adoptWidths marks the batches of l that were found to be TooWide in any copy. That is needed
 // because l may end before the batches that would reveal it.

@@ -10,11 +10,12 @@ import (
 
 	"kafsck/batch"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Numbered reports whether a block is an intact batch with the producer id and the sequence numbers by which a second
 // copy of it can be recognized.
-func Numbered(b *replica.Block) bool {
+func Numbered(b *block.Block) bool {
 	return !b.Legacy && b.Whole() && b.ProducerID >= 0 && b.BaseSequence >= 0 && !b.Control()
 }
 
@@ -24,7 +25,7 @@ type Window map[int64][]int64
 
 // Add records b and reports whether it is within the window. The batches after the fork must be added in order. Add may
 // be called once for each record of a batch.
-func (w Window) Add(b *replica.Block) bool {
+func (w Window) Add(b *block.Block) bool {
 	seen := w[b.ProducerID]
 	switch {
 	case !Numbered(b):
@@ -40,7 +41,7 @@ func (w Window) Add(b *replica.Block) bool {
 
 // InFlight returns the batches of [from, to) that may still have been unacknowledged at its end: the last few of each
 // idempotent producer. all is false if one of these producers has more batches in the range.
-func InFlight(blocks func(from, to int64) iter.Seq2[replica.Block, error], from, to int64) (batches []replica.Span, all bool, err error) {
+func InFlight(blocks func(from, to int64) iter.Seq2[block.Block, error], from, to int64) (batches []replica.Span, all bool, err error) {
 	if from >= to {
 		return nil, true, nil
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 func TestOnlyTheFirstFiveBatchesOfEachProducerCanBeResent(t *testing.T) {
@@ -21,7 +21,7 @@ func TestOnlyTheFirstFiveBatchesOfEachProducerCanBeResent(t *testing.T) {
 	} {
 		w := Window{}
 		for i, id := range c.producers {
-			b := replica.Block{Base: int64(i), Last: int64(i), ProducerID: id}
+			b := block.Block{Base: int64(i), Last: int64(i), ProducerID: id}
 			for range 2 { // as for two records
 				if got := w.Add(&b); got == slices.Contains(c.outside, b.Base) {
 					t.Errorf("%s: batch %d is within the window: %v", name, i, got)
@@ -43,10 +43,10 @@ func TestOnlyTheLastFiveBatchesOfEachProducerCanBeInFlight(t *testing.T) {
 		"each producer has five":  {[]int64{8, 7, 7, 7, 7, 7}, []int64{0, 1, 2, 3, 4, 5}, true},
 		"a batch without numbers": {[]int64{plain, 7}, []int64{1}, true},
 	} {
-		blocks := func(_, _ int64) iter.Seq2[replica.Block, error] {
-			return func(yield func(replica.Block, error) bool) {
+		blocks := func(_, _ int64) iter.Seq2[block.Block, error] {
+			return func(yield func(block.Block, error) bool) {
 				for i, id := range c.producers {
-					if !yield(replica.Block{Base: int64(i), Last: int64(i), ProducerID: id}, nil) {
+					if !yield(block.Block{Base: int64(i), Last: int64(i), ProducerID: id}, nil) {
 						return
 					}
 				}

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Answer says what another replica holds at some offsets, compared with a given log.
@@ -88,9 +89,9 @@ type history struct {
 	log        *replica.Log
 	in         replica.Span
 	intact     []replica.Span
-	headers    []replica.Block // the batches that fail their CRC, in ascending order
-	prev, next *replica.Block  // the intact batches that adjoin the range, or nil
-	listed     epoch.Cache     // the credible epoch checkpoint, which also covers a lost tail
+	headers    []block.Block // the batches that fail their CRC, in ascending order
+	prev, next *block.Block  // the intact batches that adjoin the range, or nil
+	listed     epoch.Cache   // the credible epoch checkpoint, which also covers a lost tail
 }
 
 func readHistory(log *replica.Log, in replica.Span) (*history, error) {
@@ -108,7 +109,7 @@ func readHistory(log *replica.Log, in replica.Span) (*history, error) {
 			h.next = &b
 		case b.Whole():
 			h.intact = spans.Append(h.intact, replica.Span{From: max(b.Base, in.From), To: min(b.Next(), in.To)})
-		case b.Flaws&(replica.Unreadable|replica.Misplaced) == 0:
+		case b.Flaws&(block.Unreadable|block.Misplaced) == 0:
 			h.headers = append(h.headers, b)
 		}
 	}
@@ -204,7 +205,7 @@ func (h *history) compareNeighbours(other *replica.Log) (n neighbours, err error
 	return n, err
 }
 
-func (h *history) compareBatch(own *replica.Block, other *replica.Log) (Answer, error) {
+func (h *history) compareBatch(own *block.Block, other *replica.Log) (Answer, error) {
 	if own == nil || own.Summary {
 		return Unknown, nil
 	}
@@ -227,8 +228,8 @@ func (h *history) compareBatch(own *replica.Block, other *replica.Log) (Answer, 
 
 // judge decides whether the other copy's batch b is what the log used to have at offset. The log
 // itself has no intact batch there any more.
-func (h *history) judge(b *replica.Block, offset int64, around neighbours) Answer {
-	var header *replica.Block
+func (h *history) judge(b *block.Block, offset int64, around neighbours) Answer {
+	var header *block.Block
 	if i, found := slices.BinarySearchFunc(h.headers, offset, compareOffset); found {
 		header = &h.headers[i]
 	}
@@ -254,7 +255,7 @@ func (h *history) judge(b *replica.Block, offset int64, around neighbours) Answe
 	return Unknown
 }
 
-func compareOffset(b replica.Block, offset int64) int {
+func compareOffset(b block.Block, offset int64) int {
 	switch {
 	case b.Last < offset:
 		return -1
@@ -267,7 +268,7 @@ func compareOffset(b replica.Block, offset int64) int {
 // judgeByEpoch compares the leader epoch of the other copy's batch with the epoch that the log had
 // at offset. An epoch has one leader, and a leader assigns each offset once, so equal epochs mean
 // the same record.
-func (h *history) judgeByEpoch(theirs int32, offset int64, header *replica.Block) (answer Answer, decided bool) {
+func (h *history) judgeByEpoch(theirs int32, offset int64, header *block.Block) (answer Answer, decided bool) {
 	before, after := int32(-1), int32(math.MaxInt32)
 	for _, r := range h.log.Lineage {
 		if r.From <= offset {

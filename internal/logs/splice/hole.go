@@ -8,6 +8,8 @@ import (
 	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // maxRuns bounds the size of a Patch.
@@ -18,11 +20,11 @@ const maxRuns = 4096
 //	| batch 180–189 | damaged 190–199 | batch 200–209 |
 //	  Prev            Bytes             Next             offsets [190, 200)
 type Hole struct {
-	replica.Span                // if Next is nil, To comes from the damaged headers
-	Prev, Next   *replica.Block // nil at the ends of the log
+	replica.Span              // if Next is nil, To comes from the damaged headers
+	Prev, Next   *block.Block // nil at the ends of the log
 	Bytes        int64
-	Headers      []replica.Block // batches that fail their CRC, but whose offsets fit
-	Undecodable  []replica.Block // batches that pass their CRC, but whose records cannot be read
+	Headers      []block.Block // batches that fail their CRC, but whose offsets fit
+	Undecodable  []block.Block // batches that pass their CRC, but whose records cannot be read
 }
 
 // Described reports whether all bytes of the hole belong to Headers.
@@ -35,10 +37,10 @@ func (h *Hole) Described() bool {
 }
 
 // offer builds the Offer for appending the donor's batch b to the patch p.
-func (h *Hole) offer(p *Patch, b *replica.Block) Offer {
+func (h *Hole) offer(p *Patch, b *block.Block) Offer {
 	o := Offer{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, SameTopic: true,
 		Hole: Bounds{h.Span, -1, math.MaxInt32, h.Prev == nil, h.Next == nil},
-		Twin: slices.ContainsFunc(h.Headers, func(d replica.Block) bool { return Twins(b, &d) })}
+		Twin: slices.ContainsFunc(h.Headers, func(d block.Block) bool { return Twins(b, &d) })}
 	if last := lists.LastOrNil(p.Runs); last != nil {
 		o.Hole.Before = last.Epoch
 	} else if h.Prev != nil {
@@ -61,12 +63,12 @@ type Patch struct {
 // Run is a series of adjacent batches from one donor and one epoch, described as a single block. It
 // never crosses a segment boundary of the target.
 type Run struct {
-	replica.Block
+	block.Block
 	Donor *replica.Log
 }
 
 // extend adds a batch to p and reports whether p still has at most maxRuns runs.
-func (t *Target) extend(p *Patch, b *replica.Block, donor *replica.Log) bool {
+func (t *Target) extend(p *Patch, b *block.Block, donor *replica.Log) bool {
 	p.Batches, p.Bytes, p.CRCSum = p.Batches+1, p.Bytes+b.Length, p.CRCSum+b.CRC
 	if n := len(p.Runs); n > 0 {
 		r := &p.Runs[n-1]
@@ -87,11 +89,11 @@ func (t *Target) extend(p *Patch, b *replica.Block, donor *replica.Log) bool {
 func Undecodable(l *replica.Log) map[placement.Place]bool {
 	out := map[placement.Place]bool{}
 	for _, a := range l.Anomalies.Kept {
-		if a.Kind == replica.RecordInvalid {
+		if a.Kind == anomaly.RecordInvalid {
 			out[placement.Place{Segment: a.Segment, Position: a.Position}] = true
 		}
 	}
-	if len(out) < l.Anomalies.Counts[replica.RecordInvalid] {
+	if len(out) < l.Anomalies.Counts[anomaly.RecordInvalid] {
 		return nil
 	}
 	return out

@@ -7,6 +7,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/logs/logread"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Proof is a set of reasons to believe that a donor's batches are the ones that the target lost.
@@ -35,7 +36,7 @@ const (
 
 // Target is a log whose holes are to be filled from donors.
 type Target struct {
-	Blocks    func(l *replica.Log, from, to int64) iter.Seq[replica.Block] // reads the target or a donor
+	Blocks    func(l *replica.Log, from, to int64) iter.Seq[block.Block] // reads the target or a donor
 	Log       *replica.Log
 	Compacted bool
 	Epochs    epoch.Cache // its epoch checkpoint
@@ -115,6 +116,6 @@ func (t *Target) Superseded(e int32, offset int64) bool {
 }
 
 // Twins reports whether the header of a damaged batch, its CRC field included, describes b.
-func Twins(b, damaged *replica.Block) bool {
+func Twins(b, damaged *block.Block) bool {
 	return b.Base == damaged.WrittenBase && b.Last == damaged.Last && b.CRC == damaged.CRC && b.Length == damaged.Length && b.WrittenEpoch == damaged.WrittenEpoch
 }

@@ -6,6 +6,8 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/placement"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
+	"kafsck/replica/block"
 )
 
 // Fill returns a patch for the hole that has the Enclosed proof. It uses the first donor that can
@@ -45,12 +47,12 @@ func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch,
 	var bad map[placement.Place]bool
 	wanted := len(h.Undecodable)
 	if wanted > 0 {
-		if bad = Undecodable(donors[0]); bad == nil || donors[0].Anomalies.Counts[replica.DecompressionLimit] > 0 {
+		if bad = Undecodable(donors[0]); bad == nil || donors[0].Anomalies.Counts[anomaly.DecompressionLimit] > 0 {
 			return p, false // not all of the donor's records were checked
 		}
 	}
-	crossed := t.cross(h, dense, donors, func(b *replica.Block, donor *replica.Log) bool {
-		if slices.ContainsFunc(h.Undecodable, func(u replica.Block) bool { return u.Base == b.Base && u.Last == b.Last && u.Epoch == b.Epoch }) {
+	crossed := t.cross(h, dense, donors, func(b *block.Block, donor *replica.Log) bool {
+		if slices.ContainsFunc(h.Undecodable, func(u block.Block) bool { return u.Base == b.Base && u.Last == b.Last && u.Epoch == b.Epoch }) {
 			wanted--
 		}
 		o := h.offer(&p, b)
@@ -70,7 +72,7 @@ func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch,
 func (t *Target) Marker(h *Hole, donors ...*replica.Log) Patch {
 	for i := range donors {
 		var p Patch
-		crossed := t.cross(h, false, donors[i:i+1], func(b *replica.Block, donor *replica.Log) bool {
+		crossed := t.cross(h, false, donors[i:i+1], func(b *block.Block, donor *replica.Log) bool {
 			if b.Control() && b.Base == h.From && b.Last == h.From {
 				t.extend(&p, b, donor)
 			}
@@ -91,7 +93,7 @@ func (t *Target) Marker(h *Hole, donors ...*replica.Log) Patch {
 //	target    | 0–9 | damaged ~~~~~~~~~~~~~~~~~~~ | 40–49 |
 //	donor 1   | 0–9 | 10–19 | 20–29 | damaged     | 40–49 |
 //	donor 2   | ~~~ damaged | 20–29 | 30–39       | 40–49 |
-func (t *Target) cross(h *Hole, dense bool, donors []*replica.Log, accept func(*replica.Block, *replica.Log) bool) bool {
+func (t *Target) cross(h *Hole, dense bool, donors []*replica.Log, accept func(*block.Block, *replica.Log) bool) bool {
 	last, from, at := h.Prev, h.From, h.From
 	if last != nil {
 		from, at = last.Base, last.Next()
@@ -125,7 +127,7 @@ func (t *Target) cross(h *Hole, dense bool, donors []*replica.Log, accept func(*
 // successor advances the cursor to offset and returns the batch there, if that batch is flawless
 // and directly follows the donor's own copy of last. A batch that follows junk is refused, because
 // it could be the value of a destroyed record.
-func successor(c *replica.Cursor, last *replica.Block, offset int64) *replica.Block {
+func successor(c *replica.Cursor, last *block.Block, offset int64) *block.Block {
 	shared, end := last == nil, placement.Place{Segment: -1}
 	for ; c.OK && c.Block.Last < offset; c.Advance() {
 		if !shared && c.Block.Same(last) {
@@ -144,7 +146,7 @@ func successor(c *replica.Cursor, last *replica.Block, offset int64) *replica.Bl
 func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 	described := h.Described()
 	for b := range t.Blocks(donor, h.From, h.To) {
-		if described && !slices.ContainsFunc(h.Headers, func(d replica.Block) bool { return b.Base <= d.Base && d.Base <= b.Last }) {
+		if described && !slices.ContainsFunc(h.Headers, func(d block.Block) bool { return b.Base <= d.Base && d.Base <= b.Last }) {
 			continue
 		}
 		o := h.offer(&p, &b)
@@ -152,7 +154,7 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 			continue
 		}
 		o.HasNextEpoch = donor.Lineage.Has(o.Hole.After)
-		laterLeader := !o.Twin && slices.ContainsFunc(h.Headers, func(d replica.Block) bool {
+		laterLeader := !o.Twin && slices.ContainsFunc(h.Headers, func(d block.Block) bool {
 			return d.Base == b.Base && d.WrittenEpoch > b.Epoch && d.WrittenEpoch <= o.Hole.After
 		})
 		insideHole := h.From <= b.Base && b.Next() <= h.To
@@ -165,8 +167,8 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 
 // nextStepsBack reports whether the donor's batch after b steps back to an offset below from, the start
 // of the hole. That puts b's own offset in doubt.
-func nextStepsBack(donor *replica.Log, b *replica.Block, from int64) bool {
-	return !donor.Ascending && donor.Anomalies.Any(func(a replica.Anomaly) bool {
-		return a.Kind == replica.Backwards && a.From < from && a.Segment == b.Segment && a.Position == b.Position+b.Length
+func nextStepsBack(donor *replica.Log, b *block.Block, from int64) bool {
+	return !donor.Ascending && donor.Anomalies.Any(func(a anomaly.Anomaly) bool {
+		return a.Kind == anomaly.Backwards && a.From < from && a.Segment == b.Segment && a.Position == b.Position+b.Length
 	})
 }

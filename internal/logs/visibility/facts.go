@@ -5,6 +5,7 @@ import (
 
 	"kafsck/internal/logs/records"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // Facts are the reasons why a consumer may not get a record. A false field means that the inputs do not show it.
@@ -66,7 +67,7 @@ func (l *Lookup) Of(ctx context.Context, r *records.Record) (Facts, error) {
 	if f.Transaction == None {
 		return f, nil
 	}
-	state, err := l.states.Of(ctx, &replica.Block{Base: h.BaseOffset, ProducerID: h.ProducerID})
+	state, err := l.states.Of(ctx, &block.Block{Base: h.BaseOffset, ProducerID: h.ProducerID})
 	// The marker may be in the log after files that were set aside.
 	if err == nil && (state != Open || !l.states.log.State.IsSetAside()) {
 		f.Transaction = state

@@ -9,6 +9,7 @@ import (
 	"kafsck/batch"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // These limit how much of the leader's log is listed at a time.
@@ -43,11 +44,11 @@ type Placement struct {
 	inDoubtBelow  int64
 
 	// window has the leader's blocks with the offsets [from, to).
-	window   []replica.Block
+	window   []block.Block
 	from, to int64
 	// timestamps has the records of the block that was decoded last, by offset. It is nil if that failed.
 	timestamps   map[int64]int64
-	decoded      replica.Block
+	decoded      block.Block
 	decompressor batch.Decompressor
 }
 
@@ -144,7 +145,7 @@ func (p *Placement) list(from int64) bool {
 		if err != nil {
 			return len(p.window) > 0
 		}
-		if b.Flaws&replica.Misplaced == 0 {
+		if b.Flaws&block.Misplaced == 0 {
 			p.window = append(p.window, b)
 			p.to = b.Next()
 		}
@@ -157,7 +158,7 @@ func (p *Placement) list(from int64) bool {
 	return true
 }
 
-func (p *Placement) decode(b *replica.Block) {
+func (p *Placement) decode(b *block.Block) {
 	if p.decoded == *b {
 		return
 	}

@@ -10,6 +10,8 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/threshold"
 	"kafsck/replica"
+	"kafsck/replica/block"
+	"kafsck/replica/transactions"
 )
 
 // TransactionState says what became of the transaction that a record is part of.
@@ -77,7 +79,7 @@ func NewStatesOnDemand(log *replica.Log, hanging func(producer, first int64) boo
 }
 
 // Of returns the state of a transactional batch. An error means that a read failed.
-func (s *States) Of(ctx context.Context, b *replica.Block) (TransactionState, error) {
+func (s *States) Of(ctx context.Context, b *block.Block) (TransactionState, error) {
 	if s.none {
 		return None, nil
 	}
@@ -107,7 +109,7 @@ func (s *States) Of(ctx context.Context, b *replica.Block) (TransactionState, er
 	return Committed, nil
 }
 
-func (s *States) covers(b *replica.Block) bool {
+func (s *States) covers(b *block.Block) bool {
 	if b.Base < s.from || b.Base >= s.to {
 		return false
 	}
@@ -131,7 +133,7 @@ func (s *States) firstOfOpen(producer int64, loaded span) int64 {
 const maxAhead = 1 << 14
 
 // loadFor loads the outcome of a batch. While lookups follow each other closely, each load takes more than the last.
-func (s *States) loadFor(ctx context.Context, b *replica.Block) error {
+func (s *States) loadFor(ctx context.Context, b *block.Block) error {
 	if !s.stopsEarly {
 		return s.Load(ctx, b.Base)
 	}
@@ -141,13 +143,13 @@ func (s *States) loadFor(ctx context.Context, b *replica.Block) error {
 		s.ahead = 0
 	}
 	s.lastMarker = map[int64]int64{}
-	return s.load(b.Base, func(yield func(replica.Transaction, error) bool) {
+	return s.load(b.Base, func(yield func(transactions.Transaction, error) bool) {
 		left := s.ahead
 		for t, err := range s.log.TransactionsAt(ctx, b.Base) {
 			if !yield(t, err) {
 				return
 			}
-			if t.State == replica.TransactionOpen || t.First < 0 {
+			if t.State == transactions.Open || t.First < 0 {
 				continue
 			}
 			s.lastMarker[t.ProducerID] = t.Marker
@@ -168,7 +170,7 @@ func (s *States) Load(ctx context.Context, from int64) error {
 	return s.load(from, s.log.TransactionsSince(ctx, from))
 }
 
-func (s *States) load(from int64, transactions iter.Seq2[replica.Transaction, error]) error {
+func (s *States) load(from int64, all iter.Seq2[transactions.Transaction, error]) error {
 	type part struct {
 		producer int64
 		span
@@ -176,13 +178,13 @@ func (s *States) load(from int64, transactions iter.Seq2[replica.Transaction, er
 	var list []part
 	s.from = from
 	s.ended, s.open, s.to = map[int64][]span{}, map[int64]span{}, math.MaxInt64
-	for t, err := range transactions {
+	for t, err := range all {
 		if err != nil {
 			return err
 		}
 		switch {
 		case t.First < 0 || t.First >= s.to:
-		case t.State == replica.TransactionOpen:
+		case t.State == transactions.Open:
 			s.open[t.ProducerID] = span{t.First, math.MaxInt64, Open}
 		case t.Marker >= from:
 			// If a marker was lost, the producer's next marker says nothing about the records before the lost marker.
@@ -195,7 +197,7 @@ func (s *States) load(from int64, transactions iter.Seq2[replica.Transaction, er
 				list = append(list, part{t.ProducerID, span{first, doubt - 1, Unknown}})
 				first = doubt
 			}
-			if t.State == replica.TransactionAborted && first <= t.Marker {
+			if t.State == transactions.Aborted && first <= t.Marker {
 				list = append(list, part{t.ProducerID, span{first, t.Marker, Aborted}})
 			}
 		}

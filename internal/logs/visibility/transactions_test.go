@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/block"
 )
 
 // logsOf reads all logs in a stage of a recording.
@@ -38,7 +39,7 @@ func logsOf(t *testing.T, stage string) (logs []*replica.Log) {
 }
 
 // transactionalBlocks returns the batches of a log that have transactional records.
-func transactionalBlocks(t *testing.T, l *replica.Log) (blocks []replica.Block) {
+func transactionalBlocks(t *testing.T, l *replica.Log) (blocks []block.Block) {
 	t.Helper()
 	for b, err := range l.Blocks(0, math.MaxInt64) {
 		if err != nil {
@@ -51,7 +52,7 @@ func transactionalBlocks(t *testing.T, l *replica.Log) (blocks []replica.Block) 
 	return blocks
 }
 
-func statesOf(t *testing.T, s *States, blocks []replica.Block) (states []TransactionState) {
+func statesOf(t *testing.T, s *States, blocks []block.Block) (states []TransactionState) {
 	t.Helper()
 	for _, b := range blocks {
 		state, err := s.Of(t.Context(), &b)

@@ -26,7 +26,7 @@ var mayReadStoredEpochs = map[string][]string{
 		"broker", "incident/predict", "incident/model/brokerstate.go", "incident/model/catchup.go",
 	},
 	"they repair the file, or must fit what Kafka loads from it": {
-		"repair/epochfile", "repair/actions/epochs.go", "repair/rebuild", "repair/salvage/line.go", "repair/apply/verify_rebuilt.go",
+		"repair/epochfile", "repair/epochs.go", "repair/rebuild", "repair/salvage/line.go", "repair/apply/verify_rebuilt.go",
 		"internal/logs/splice/proof.go", "cli/prestart/repair_tiered.go",
 	},
 	"they store the file": {"cli/collect", "cli/shard/partition.go"},

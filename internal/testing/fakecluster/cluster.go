@@ -15,6 +15,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/logdir"
 )
@@ -40,7 +41,7 @@ func New(t *testing.T, root string) *Cluster {
 	c.hasMetadata = m.State != nil
 	for _, b := range m.Brokers {
 		if b.IDKnown && b.HasPartitions() {
-			c.running[b.ID] = incident.IsRunning(m.Cluster, b.ID) && m.Disks[b].Window.State != copywindow.Stopped
+			c.running[b.ID] = model.IsRunning(m.Cluster, b.ID) && m.Disks[b].Window.State != copywindow.Stopped
 		}
 	}
 	return c
@@ -121,7 +122,7 @@ func (c *Cluster) Format(id int32) {
 
 // moment is the cluster as its files show it before a change.
 type moment struct {
-	*incident.Cluster
+	*model.Cluster
 	c       *Cluster
 	files   *logdir.Case
 	release broker.Version
@@ -145,7 +146,7 @@ func (m *moment) isUp(id int32) bool {
 }
 
 func (m *moment) hasQuorum() bool {
-	voters := incident.VoterIDs(m.Cluster)
+	voters := model.VoterIDs(m.Cluster)
 	return m.StateFromZooKeeper() || len(voters) == 0 || 2*len(among(voters, m.isUp)) > len(voters)
 }
 

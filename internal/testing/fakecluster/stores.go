@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 )
@@ -17,7 +17,7 @@ const metadataDir = "__cluster_metadata-0"
 
 func nodeName(id int32) string { return fmt.Sprint("broker-", id) }
 
-func metaProperties(cl *incident.Cluster, id int32) []byte {
+func metaProperties(cl *model.Cluster, id int32) []byte {
 	if cl.StateFromZooKeeper() {
 		return fmt.Appendf(nil, "version=0\nbroker.id=%d\ncluster.id=%s\n", id, cl.ID)
 	}

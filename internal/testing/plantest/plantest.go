@@ -29,6 +29,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
@@ -167,7 +168,7 @@ func (d *Disks) Open(t testing.TB) *incident.Incident {
 }
 
 // Partition returns the partition of that name.
-func Partition(t testing.TB, inc *incident.Incident, name string) *incident.Partition {
+func Partition(t testing.TB, inc *incident.Incident, name string) *model.Partition {
 	t.Helper()
 	for p := range inc.Partitions(t.Context()) {
 		if p.Name == name {

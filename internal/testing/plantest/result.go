@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"kafsck/internal/base/words"
-	"kafsck/repair"
+	"kafsck/repair/plan"
 )
 
 // Result draws the log of t-0 in a root of the plan, as it is after all actions.
-func (d *Disks) Result(p *repair.Plan, root int) string {
+func (d *Disks) Result(p *plan.Plan, root int) string {
 	files := map[string][]string{} // the batches of each file
 	for name, f := range d.Files {
 		if file, ok := strings.CutPrefix(name, p.Roots[root].Name+"/"); ok && strings.Contains(file, ".log") {
@@ -26,9 +26,9 @@ func (d *Disks) Result(p *repair.Plan, root int) string {
 		for _, e := range a.Edits {
 			switch {
 			case a.Root != root:
-			case e.Op == repair.Remove:
+			case e.Op == plan.Remove:
 				delete(files, e.File)
-			case e.Op == repair.Compose || e.Op == repair.Generate:
+			case e.Op == plan.Compose || e.Op == plan.Generate:
 				files[e.File] = d.drawEdit(p, root, e)
 			}
 		}
@@ -45,7 +45,7 @@ func (d *Disks) Result(p *repair.Plan, root int) string {
 	return strings.TrimPrefix(strings.Join(out, " "), "| ")
 }
 
-func (d *Disks) drawEdit(p *repair.Plan, root int, e repair.Edit) (batches []string) {
+func (d *Disks) drawEdit(p *plan.Plan, root int, e plan.Edit) (batches []string) {
 	for _, x := range e.Pieces {
 		from := p.Roots[x.Root]
 		data := d.Files[from.Name+"/"+x.File].Data[x.Position:][:x.Length]
@@ -79,7 +79,7 @@ func drawBatches(data []byte, suffix string) (out []string) {
 }
 
 // Losses draws lost offsets, each range with the brokers that still have it: "10-19[2 3] 30-39[]".
-func Losses(list []repair.PlanLoss) string {
+func Losses(list []plan.PlanLoss) string {
 	var out []string
 	for _, l := range list {
 		out = append(out, fmt.Sprintf("%d-%d%v", l.From, l.To-1, l.HeldBy))

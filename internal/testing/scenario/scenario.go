@@ -9,6 +9,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
@@ -22,7 +23,7 @@ type Rules[T any] []struct {
 }
 
 // Check judges each scenario, and compares the fields that result picks from the partition.
-func (rules Rules[T]) Check(t *testing.T, opt incident.Options, result func(*incident.Partition) T) {
+func (rules Rules[T]) Check(t *testing.T, opt incident.Options, result func(*model.Partition) T) {
 	rules.CheckIncident(t, opt, func(t *testing.T, inc *incident.Incident) T { return result(Partition(t, inc)) })
 }
 
@@ -68,7 +69,7 @@ func Dir(t *testing.T, scenario string) string {
 }
 
 // Partition judges t-0.
-func Partition(t *testing.T, inc *incident.Incident) *incident.Partition {
+func Partition(t *testing.T, inc *incident.Incident) *model.Partition {
 	t.Helper()
 	for p := range inc.Partitions(t.Context()) {
 		if p.Name == "t-0" {
@@ -83,7 +84,7 @@ func Partition(t *testing.T, inc *incident.Incident) *incident.Partition {
 }
 
 // IDs returns the ids of brokers.
-func IDs(brokers []incident.BrokerRef) (ids []int32) {
+func IDs(brokers []model.BrokerRef) (ids []int32) {
 	for _, b := range brokers {
 		ids = append(ids, b.ID)
 	}

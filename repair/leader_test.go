@@ -1,0 +1,88 @@
+package repair_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/formats/restorecall"
+	"kafsck/internal/testing/fakecluster"
+	"kafsck/internal/testing/plantest"
+	"kafsck/repair"
+	"kafsck/repair/plan"
+)
+
+// planWithLeader plans the repair of one drawn replica, whose running leader has another. It describes the outcome.
+func planWithLeader(t *testing.T, own, leaders, policy string) string {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, plantest.Draw(t, leaders).Files); err != nil {
+		t.Fatal(err)
+	}
+	leader := fakecluster.NewLeader(t, 2, filepath.Join(dir, "broker-1"))
+	inc := plantest.Draw(t, own).Open(t)
+	inc.Clusters[0].Survey = leader.Survey(1)
+	inc.Clusters[0].Survey.Partitions["t-0"].Settings.CleanupPolicy = policy
+	inc.Clusters[0].Survey.Partitions["t-0"].Settings.SegmentBytes = 500
+	files := rofs.Sections{}
+	fetch := func(_ context.Context, file string, q restorecall.BatchQuestion) restorecall.Ending {
+		var answer, batches bytes.Buffer
+		err := leader.Answer(&answer, &q)
+		ending, readErr := restorecall.ReadBatches(&answer, &batches, q.MaxBytes)
+		if err != nil || readErr != nil {
+			t.Fatal(err, readErr)
+		}
+		files[file] = io.NewSectionReader(bytes.NewReader(batches.Bytes()), 0, int64(batches.Len()))
+		return ending
+	}
+	p, err := repair.Build(t.Context(), inc, repair.BuildOptions{Leaders: &repair.Leaders{Fetch: fetch, Files: files}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var said []string
+	for _, u := range p.Unpatched {
+		said = append(said, string(u.Cause))
+	}
+	for _, a := range p.Actions {
+		for _, e := range a.Edits {
+			isDerived := e.Op == plan.Rebuild // the drawn logs have no indexes
+			if a.FromLeader && !isDerived {
+				said = append(said, fmt.Sprint(e.Op, " ", strings.TrimLeft(filepath.Base(e.File), "0")))
+			}
+		}
+	}
+	return strings.Join(said, ", ")
+}
+
+func TestPatchFromLeader(t *testing.T) {
+	const intact = "0-9 10-19 | 20-29 30-39 | 40-49 50-59 clean"
+	for _, c := range []struct{ rule, own, leader, policy, want string }{
+		{"only the segment changes", "0-9 10-19 | 20-29! 30-39 | 40-49 50-59 recovery=60 clean", intact, "delete", "compose 20.log"},
+		{"two holes", "0-9! 10-19 | 20-29 30-39 | 40-49! 50-59 clean", intact, "delete", "compose .log, compose 40.log"},
+		{"a missing segment", "0-9 10-19 | 40-49 50-59 clean", intact, "delete", "compose 20.log"},
+		{"no segment outgrows its limit", "0-9 | 50-59 clean", "0-9 | 10-19 20-29 | 30-39 40-49 | 50-59", "delete", "too-much-damage"},
+		{"all holes or none", "0-9! 10-19 | 20-29 30-39! | 40-49 50-59 clean", "0-9 10-19 | 20-29 30-39 | 40-49* 50-59", "delete", "other-batches"},
+		{"another batch before the hole", "0-9 10-19 | 20-29! 30-39 | 40-49 clean", "0-9 10-19* | 20-29 30-39 | 40-49", "delete", "other-batches"},
+		{"offsets that the start truncates", "0-9 10-19 | 20-29! 30-39 | 40-49 clean", "0-9 10-19 | e1 20-29 30-39 | 40-49", "delete", "other-batches"},
+		{"the last batch has no neighbour", "0-9 10-19 | 20-29 30-39! clean", intact, "delete", "damaged-end"},
+		{"the marker must not vouch for a short log", "0-9! 10-19 | 20-29 30-39 hw=60 clean", intact, "delete", "damaged-end"},
+		{"without the marker, the start fetches the end", "0-9! 10-19 | 20-29 30-39~ hw=60 recovery=20", intact, "delete", "compose .log"},
+		{"a repeated batch", "0-9 0-9 10-19 | 20-29 clean", intact, "delete", "not-only-missing"},
+		{"the leader's CRC is wrong", "0-9 10-19 | 20-29! 30-39 clean", "0-9 10-19 | 20-29! 30-39", "delete", "leader-damaged"},
+		{"the leader has the same hole", "0-9 10-19 | 40-49 clean", "0-9 10-19 | 40-49", "delete", "leader-damaged"},
+		{"the leader has deleted those offsets", "0-9! 10-19 | 20-29 30-39 clean", "20-29 30-39", "delete", "not-served"},
+		{"a compacted log takes the very same batch, whatever is around it", "0-9 | 20-29! 30-39 | 40-49 cleaner=40 clean", "|0 20-29 | 40-49 cleaner=40", "compact", "compose 20.log"},
+		{"a gap in a compacted leader is no damage", "0-9 | 20-29! 30-39 | 40-49 cleaner=40 clean", "0-9 | 30-39 | 40-49 cleaner=40", "compact", "cleaned"},
+	} {
+		t.Run(c.rule, func(t *testing.T) {
+			if got := planWithLeader(t, c.own, c.leader, c.policy); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
