@@ -14,7 +14,7 @@ builds:
     goos: [linux, darwin, windows]
     goarch: [amd64, arm64]
     flags: [-trimpath, -buildvcs=true]
-    ldflags: ["-s -w -X kafsck/internal/base/buildinfo.releaseVersion=v{{ .Version }}"]
+    ldflags: ["-s -w -X kafsck/internal/buildinfo.releaseVersion=v{{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
   - <<: *build
     id: kafsck-restore

@@ -124,8 +124,8 @@ workflow: ## actionlint accepts the GitHub workflow
 lint: fmt tidy vet staticcheck python workflow schema
 
 .PHONY: layout
-layout: ## imports, writers and package comments are as the table in internal/testing/archtest says
-	go test ./internal/testing/archtest
+layout: ## imports, writers and package comments are as the table in internal/archtest says
+	go test ./internal/archtest
 
 .PHONY: test
 test:

@@ -3,7 +3,7 @@ package batch
 import (
 	"errors"
 
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
 )
 
 // ControlType is the type of a control record as written in its key; Kafka skips those

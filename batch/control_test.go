@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
 )
 
 // controls decodes the control records of a batch.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // legacyRecords collects copies of what LegacyRecords yields, and the error that ends it.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"iter"
 
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
 )
 
 // RecordHeader is one header of a record.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Flow is a replica that fetches what it lacks while new data arrive.

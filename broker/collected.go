@@ -6,7 +6,7 @@ import (
 	"reflect"
 
 	"kafsck/epoch"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/logdir"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

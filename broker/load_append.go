@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 )
 
 // appended is a ProducerAppendInfo: what the batches of one producer make of its entry.

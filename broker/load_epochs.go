@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

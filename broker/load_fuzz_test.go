@@ -11,8 +11,8 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 

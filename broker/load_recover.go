@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // recoverSegment is LogLoader.recoverSegment. The state of the producers up to the segment comes from

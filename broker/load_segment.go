@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/framing"
 	"kafsck/segment"
+	"kafsck/segment/framing"
 )
 
 // modelSegment is a LogSegment: a .log and its three indexes, of which two are opened when they are

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/segment"
 )
 

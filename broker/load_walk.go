@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/framing"
 	"kafsck/segment"
+	"kafsck/segment/framing"
 )
 
 // walked is a batch or message in one of the model's files.

@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/broker"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/bundle"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -3,7 +3,7 @@ package broker
 import (
 	"fmt"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -5,8 +5,8 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

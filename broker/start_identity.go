@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

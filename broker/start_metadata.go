@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 )
 

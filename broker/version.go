@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/base/releases"
+	"kafsck/internal/releases"
 	"kafsck/segment"
 )
 

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // corruptBatch flips a bit near the end of the nth batch of a segment.

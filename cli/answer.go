@@ -8,11 +8,11 @@ import (
 	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // verbOutput describes a verb's result partition by partition, so that one loop serves JSON, text and

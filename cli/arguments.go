@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/input"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 var (

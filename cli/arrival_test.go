@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestBlockedProducerKeepsTheIncidentOpen(t *testing.T) {

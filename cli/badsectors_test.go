@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 )
 
 const sectorBytes = 4096

@@ -7,8 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/busytest"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/busytest"
+	"kafsck/internal/fixture"
 )
 
 // KAFSCK_BUSY_RECORDING names another recording of conformance/lab/busy.py to judge.

@@ -13,8 +13,8 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 )
 

@@ -11,15 +11,15 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/report/diagnosis"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // checkOptions are the flags of kafsck check.

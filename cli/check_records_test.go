@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // TestRecordsNotDecoded: a batch that decompresses to more than is decoded. Nothing is known of its

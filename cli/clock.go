@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/cli/console"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/files/demodata"
+	"kafsck/cli/demodata"
 	"kafsck/logdir"
 )
 

@@ -7,8 +7,8 @@ import (
 	"kafsck/cli/folder"
 	"kafsck/cli/statement"
 	"kafsck/incident/topics"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // checkClosing runs the closing check, if the flags or the folder call for it.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // The copies are from before the old leader came back: __transaction_state has no leader in them, and a

@@ -12,14 +12,14 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/restorer"
 	"kafsck/cli/statement"
+	"kafsck/format/restorecall"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/starts"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/verdict"
+	"kafsck/verdict/starts"
 )
 
 // This file asks the running cluster about the one broker among the inputs.

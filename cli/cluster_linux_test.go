@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/buildinfo"
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/checkpoint"
+	"kafsck/format/restorecall"
+	"kafsck/internal/buildinfo"
+	"kafsck/internal/fixture"
 )
 
 const asking = " --bootstrap-server kafka-1:9092"

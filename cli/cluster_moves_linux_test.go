@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 )
 
 const (

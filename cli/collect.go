@@ -13,9 +13,9 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/place"
 	"kafsck/cli/request"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 )
 
 // defaultTail is how much of each log --with-records saves.

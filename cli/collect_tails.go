@@ -10,8 +10,8 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
-	"kafsck/internal/answer/supplement"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
+	"kafsck/verdict/supplement"
 )
 
 // readTails compares the bundles in a folder, and asks for what other replicas need from this broker.

@@ -14,7 +14,7 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
 	"kafsck/cli/statement"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // This file turns a parsed command line into a request. The flags that several verbs share are read only here. A verb's

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 func newCompletionCommand(a *console.App) *cobra.Command {

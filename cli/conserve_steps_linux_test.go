@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/fakecluster"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/fakecluster"
+	"kafsck/internal/fixture"
 )
 
 // firstDamaged is the first seed that does not take a recording as it is.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 func wantFirstLine(t *testing.T, want string, args ...string) {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 const epochFile = "leader-epoch-checkpoint"

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // omissions leave something of a stage out. Each gets a partition with a fault, and returns the patterns of the files to

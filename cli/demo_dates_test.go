@@ -7,9 +7,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/demodata"
-	"kafsck/internal/testing/fixture"
+	"kafsck/cli/demodata"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 const beforeAnyRetention, tenYearsLater = "2026-01-01", "2037-01-01"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/demodata"
+	"kafsck/cli/demodata"
+	"kafsck/internal/exit"
 )
 
 // What the demo shows under each prompt is what that command prints on the extracted

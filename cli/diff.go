@@ -15,12 +15,12 @@ import (
 	"kafsck/cli/shard"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/report/diagnosis"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 type diffOptions struct {

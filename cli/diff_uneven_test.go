@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestDiffExitsWithOneIfACrashHasLeftReplicasUneven(t *testing.T) {

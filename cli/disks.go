@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/exit"
+	"kafsck/internal/rofs"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // maxBadFiles bounds how many files with bad sectors get a command of their own.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"kafsck/cli/repairrun"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/repair/plan"
 )
 

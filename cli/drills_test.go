@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"kafsck/cli/repairrun"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/repair/plan"
 )
 

@@ -11,8 +11,8 @@ import (
 	"kafsck/cli/dump"
 	"kafsck/cli/dumpcompat"
 	"kafsck/cli/request"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/words"
 	"kafsck/report/dumptext"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/dumpcompat"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 	"kafsck/report/dumptext"
 )
 

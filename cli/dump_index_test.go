@@ -10,9 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // dumpedIndex is any line about an index file or a snapshot.

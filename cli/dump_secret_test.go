@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestSecretsAreNotShown: what --format kafka shows of a user's credentials, as kafka-dump-log does,

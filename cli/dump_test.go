@@ -15,10 +15,10 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/dump"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/exit"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 	"kafsck/report/dumptext"
 )

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // consumed is a record as a consumer of Kafka saw it: a line of consumer/*.jsonl, and what

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestValuesAreThoseOfTheRecordsThatGrepPrints(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/incident"
-	"kafsck/internal/formats/knownfile"
+	"kafsck/incident/knownfile"
 )
 
 // findIncidents looks for the folders of this cluster's incidents in the directory that the steps write to, or beside

@@ -14,10 +14,10 @@ import (
 	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/report/diagnosis"
+	"kafsck/verdict"
 )
 
 type epochsOptions struct {

@@ -9,18 +9,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/check"
 	"kafsck/cli/console"
 	"kafsck/cli/explain"
 	"kafsck/cli/input"
-	"kafsck/finding"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/diagnosis"
+	"kafsck/report/terminal"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 func newExplainCommand(a *console.App) *cobra.Command {

@@ -3,20 +3,20 @@ package cli
 import (
 	"context"
 
-	"kafsck/check"
 	"kafsck/cli/console"
 	"kafsck/cli/explain"
 	"kafsck/cli/input"
 	"kafsck/cli/request"
-	"kafsck/finding"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
+	"kafsck/format/serverlog"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/page"
-	"kafsck/serverlog"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // answerFromServerLogs lets a verb take server logs among its PATHs, as if --server-log named them. Without any other

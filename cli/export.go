@@ -17,13 +17,13 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
+	"kafsck/records/registry"
 	"kafsck/report/inventory"
 	"kafsck/segment"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 type exportOptions struct {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 func TestExportOfAHugeBatch(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"kafsck/cli/input"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/fixture"
 )
 
 // The folder notes what an export has while it is written. That must be what a later reader finds in the file.

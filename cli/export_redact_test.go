@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // linesOf are the lines of one type in JSON Lines.

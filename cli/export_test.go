@@ -18,13 +18,13 @@ import (
 	"kafsck/cli/dump"
 	"kafsck/cli/exportrun"
 	"kafsck/cli/request"
-	"kafsck/export"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
+	"kafsck/records/export"
 )
 
 // exported are the records that export gives of paths, by partition, as a consumer tells them;

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/cli/console"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // kafsck recover leaves out the rest of the export's text.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/repair/plan"
 )
 

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/repair/plan"
 )
 

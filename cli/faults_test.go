@@ -12,12 +12,12 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/request"
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/incident/finding"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 	"kafsck/report/page"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // impossibleTimes are ways to give a copy times that its brokers cannot have written. Each maps a file's recorded time.

@@ -13,11 +13,11 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
 	"kafsck/cli/statement"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/txns"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
 )
 
 // The flags that several verbs share, and that are no statements.

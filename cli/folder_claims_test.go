@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // healedFolder returns the folder "f", whose newest evidence lacks 100 records that it has kept.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // TestStepsLeadToTheRepair adds to a recorded power cut some of the faults that come with one, and follows the steps

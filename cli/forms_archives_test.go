@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 func TestFormsOfArchives(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // encodings returns a text as editors, shells and log rotation save it.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 func TestFormsOfTrees(t *testing.T) {

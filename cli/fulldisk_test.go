@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // severityFound runs kafsck with --json and returns the severity of the finding with a code, or "".

@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // The recording lacks one partition of each of Kafka's own topics.

@@ -11,9 +11,9 @@ import (
 	"kafsck/cli/dump"
 	"kafsck/cli/grep"
 	"kafsck/cli/request"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/dumptext"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // awkwardData returns a key or a value of a kind that is printed with escapes, in hex or as JSON.

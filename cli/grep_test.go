@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/export"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/records/export"
 )
 
 // searchLine has the fields of JSON lines that the tests of searches compare.

@@ -15,13 +15,13 @@ import (
 	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/incident/topics"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/outfile"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/report/clients"
+	"kafsck/verdict"
 )
 
 type groupsOptions struct {

@@ -15,11 +15,11 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 )
 

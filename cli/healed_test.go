@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // Brokers 2 and 3 have started and caught up, but no record was written after their start.

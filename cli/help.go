@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 )
 
 // helpWidth is the number of columns that every help text fits.

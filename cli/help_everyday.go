@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/dump"
-	"kafsck/internal/base/lazy"
+	"kafsck/internal/lazy"
 )
 
 // everydayFlags are the flags that --help shows for each command, the most useful first. A command

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // helpColumns returns the width of the help on this terminal.

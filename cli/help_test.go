@@ -16,10 +16,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/buildinfo"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/words"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/buildinfo"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/words"
 )
 
 func commandTree() *cobra.Command {

@@ -27,8 +27,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"kafsck/cli/request"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // This file has the functions that tests of any subject may use. kafsck runs the program in this process, and shellIn runs

@@ -13,17 +13,17 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/cli/request"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/report/timeline"
-	"kafsck/serverlog"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 type historyOptions struct {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/parse"
+	"kafsck/internal/parse"
 )
 
 // timeFlag is --from and --to.

@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // Every field of the lines of history stands in the JSON reference.

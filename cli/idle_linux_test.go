@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fakecluster"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/fakecluster"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // desk is a working directory with a recording in the folder "in".

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/records/receipt"
 )
 
 // saveLosses writes the output of loss --json to a file.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // lastCopies unpacks disks that conformance/histories wrote with Kafka's own classes. Each has its script.txt beside it.

@@ -8,12 +8,12 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/shard"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/steps"
+	"kafsck/verdict"
 )
 
 // A directory that fails after its partition was judged counts for the headline, the steps and the exit code alike.

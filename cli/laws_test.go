@@ -13,9 +13,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/budget"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // One incident has one answer, whatever the verb and the form of the input. Each law below holds on every stage.
@@ -153,8 +153,8 @@ var conclusionLine = regexp.MustCompile(`(?m)^\{"type":"(loss|divergence|record)
 
 func (s lawStage) thresholdsChangeNoAnswer() {
 	for _, command := range some(s, []string{"kafsck --json .", "kafsck export --lost ."}) {
-		_, want, _ := shellIn(s.T, s.dir, threshold.Variable+"= "+command)
-		_, got, _ := shellIn(s.T, s.dir, threshold.Variable+"=1 "+command)
+		_, want, _ := shellIn(s.T, s.dir, budget.TinyVariable+"= "+command)
+		_, got, _ := shellIn(s.T, s.dir, budget.TinyVariable+"=1 "+command)
 		if diff := cmp.Diff(conclusionLine.FindAllString(want, -1), conclusionLine.FindAllString(got, -1)); diff != "" {
 			s.Errorf("%s gives another answer with tiny thresholds:\n%.2000s", command, diff)
 		}

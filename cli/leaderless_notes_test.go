@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestNotesSayWhyClientsGetNothing(t *testing.T) {

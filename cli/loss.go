@@ -10,15 +10,15 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/report/diagnosis"
+	"kafsck/verdict"
 )
 
 type lossOptions struct {

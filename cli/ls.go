@@ -9,10 +9,10 @@ import (
 	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
 	"kafsck/report/inventory"
+	"kafsck/verdict"
 )
 
 func newLsCommand(a *console.App) *cobra.Command {

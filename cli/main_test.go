@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // sampleRecordings have several replicas, every codec, transactions, and a comparison that is sorted in files.

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/manifestrun"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 func newManifestCommand(a *console.App) *cobra.Command {

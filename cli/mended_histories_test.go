@@ -6,12 +6,12 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // mendedHistory unpacks the disks that Kafka's own classes wrote for a script of conformance/histories/testdata/mended.
 func mendedHistory(t *testing.T, name string) string {
-	return filepath.Join(fixture.UnpackFile(t, "internal/testing/historytest/testdata/mended.tar.zst", name), "disks")
+	return filepath.Join(fixture.UnpackFile(t, "internal/historytest/testdata/mended.tar.zst", name), "disks")
 }
 
 func TestOutdatedLogStartIsLowered(t *testing.T) {

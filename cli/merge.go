@@ -13,10 +13,10 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
-	"kafsck/finding"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 type mergeOptions struct {

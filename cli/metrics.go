@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 func addMetricsFlag(f *pflag.FlagSet) {

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // appendMetadata adds a batch to the metadata log of a stopped node that has a single segment.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
 )
 
 // pastEveryEnd is above the log end of every recording.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // oldAnswers is what expected.json says of one partition of a recording without leader epochs.

@@ -14,15 +14,15 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"kafsck/broker/groupreset"
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
+	"kafsck/records/receipt"
 	"kafsck/repair/plan"
+	"kafsck/verdict/nodes"
 )
 
 // This file has what the operator does on the nodes and on the running cluster.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 )
 
 // endingKind says who has ended a run of the operator.

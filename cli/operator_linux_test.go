@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/testing/fakecluster"
+	"kafsck/incident/fakecluster"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
 )
 
 // operator does exactly what the steps say. root has the brokers' own directories, and work is the desk.

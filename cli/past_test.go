@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // healedDesk has an unclean election with its server logs. In stage-c, no disk has the lost records any more.

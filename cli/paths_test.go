@@ -12,7 +12,7 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/testing/fixture"
+	"kafsck/broker/groupreset"
+	"kafsck/internal/fixture"
 	"kafsck/repair/plan"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestWordingDecidesNothing builds a kafsck in which every message is a placeholder. Its findings, edits
@@ -26,7 +26,7 @@ func TestWordingDecidesNothing(t *testing.T) {
 	if os.Getenv("KAFSCK_EVERY") == "" {
 		t.Skip("it compiles kafsck again; set KAFSCK_EVERY=1 to run it")
 	}
-	reworded := buildWithPlaceholders(t, "broker", "check", "commitment", "diff", "epoch", "incident", "internal/answer/narrate", "internal/answer/verdict", "logdir", "repair", "replica")
+	reworded := buildWithPlaceholders(t, "broker", "check", "commitment", "diff", "epoch", "incident", "verdict/narrate", "verdict", "logdir", "repair", "replica")
 	var dirs []string
 	for _, name := range []string{"cases", "pairs"} {
 		found, _ := filepath.Glob(filepath.Join(fixture.Unpack(t, name), "*", "*"))

@@ -10,13 +10,11 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/repairrun"
+	"kafsck/format/manifest"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
-	"kafsck/manifest"
 	"kafsck/repair"
 	"kafsck/repair/adopt"
 	"kafsck/repair/assemble"
@@ -25,6 +23,8 @@ import (
 	"kafsck/repair/reinstate"
 	"kafsck/report"
 	"kafsck/report/repairs"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // planning tracks progress and failed reads while repair plan or salvage makes a plan.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
+	"kafsck/verdict/runbook"
 )
 
 // This test changes a global variable, so it must not be parallel.

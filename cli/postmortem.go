@@ -2,8 +2,8 @@ package cli
 
 import (
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
 	"kafsck/report/document"
+	"kafsck/verdict"
 )
 
 // recovery returns what the receipts, the plans and the closing check say about an incident. gone is used if there was

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // closeWith keeps a stage of the recording in incident-1, adds a later one as the new evidence, and closes the incident.

@@ -16,14 +16,14 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
 	"kafsck/report/restart"
+	"kafsck/verdict"
 )
 
 type catchupOptions struct {

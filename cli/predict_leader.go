@@ -14,13 +14,13 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report"
 	"kafsck/report/election"
+	"kafsck/verdict"
 )
 
 type predictLeaderOptions struct {

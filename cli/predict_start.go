@@ -9,16 +9,16 @@ import (
 	"kafsck/broker"
 	"kafsck/cli/console"
 	"kafsck/cli/request"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/report/restart"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 type predictStartOptions struct {

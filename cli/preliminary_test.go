@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/cli/console"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // sessionOn opens a directory as a verb would, with all checks of the verdict.

@@ -12,13 +12,13 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/cli/prestart"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 const prestartVerb = "prestart"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // A crash leaves the indexes of the active segment untrimmed, so they are rebuilt together with a damaged older one.

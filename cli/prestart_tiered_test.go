@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // One power cut empties the epochs of a tiered log, and damages the log start that would have proved its remote part.

@@ -11,7 +11,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"kafsck/cli"
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // newParser runs kafsck without a PATH, so that it finds neither kafsck-restore nor ssh.

@@ -8,10 +8,10 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/repairrun"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // readProgress reads the exports and plans that the flags name or the folder has.

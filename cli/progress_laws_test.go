@@ -8,16 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // TestLawsOfTheSteps crosses each recorded incident with everything that the operator can have stated or done.

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/steps"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/steps"
 )
 
 // sumOf adds up the numbers that the first group of a pattern finds in a text, wherever its lines are wrapped.

@@ -15,8 +15,8 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
 	"kafsck/cli/statement"
-	"kafsck/finding"
-	"kafsck/internal/base/threshold"
+	"kafsck/incident/finding"
+	"kafsck/internal/budget"
 )
 
 const quickFlag = string(statement.Quick)
@@ -36,7 +36,7 @@ func addQuickFlags(root *cobra.Command) {
 // It returns 0, which selects the default, for everyone else.
 func quickProbeBytes() int64 {
 	bytes, _ := strconv.ParseInt(os.Getenv("KAFSCK_QUICK_PROBE_BYTES"), 10, 32)
-	return min(max(bytes, threshold.Of[int64](0, 1)), 1<<20)
+	return min(max(bytes, budget.Threshold[int64](0, 1)), 1<<20)
 }
 
 // A preliminary verdict is prepared only for inputs that may take a while, and whose logs are long

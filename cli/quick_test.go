@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // tinyProbes makes a quick read skip parts of the recorded logs. A test that calls it cannot be parallel.

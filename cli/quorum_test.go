@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 const newestSegment = "node-4/" + metadataLog + "00000000000000000061.log"

@@ -16,8 +16,8 @@ import (
 	"kafsck/cli/remote"
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
 )
 
 type recoverOptions struct {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/visible"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/visible"
 )
 
 // fakeSSH runs the command on this machine, and notes the request. The file hook can interfere.

@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
+	"kafsck/records/receipt"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/repair/plan"
 )
 

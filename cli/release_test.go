@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/export"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/repair/plan"
 )
 

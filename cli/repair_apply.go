@@ -12,14 +12,14 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/repairrun"
 	"kafsck/cli/request"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
 	"kafsck/report/repairs"
+	"kafsck/verdict/runbook"
 )
 
 type repairApplyOptions struct {

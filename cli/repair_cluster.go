@@ -13,17 +13,17 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/prestart"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/starts"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
+	"kafsck/internal/rofs"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
+	"kafsck/verdict/runbook"
+	"kafsck/verdict/starts"
 )
 
 // This file has the work that kafsck repair PATH takes over from the operator if the running cluster has answered.

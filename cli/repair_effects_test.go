@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 	"kafsck/repair/plan"
 	"kafsck/segment"
 )

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/finding"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
 )
 
 // The evidence of a finding shows four examples. A repair must reach the files after them too.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"

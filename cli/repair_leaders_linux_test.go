@@ -13,11 +13,11 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/base/buildinfo"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/testing/fakecluster"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/restorecall"
+	"kafsck/incident/fakecluster"
+	"kafsck/internal/buildinfo"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 )
 
 // The recorded brokers. One was killed, and the other has stopped cleanly.

@@ -9,13 +9,13 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/request"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 type patchLine struct {

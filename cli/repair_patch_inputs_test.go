@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 func TestUnusablePlansAndPatchesAreRefused(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 func TestPatchOnRunningBrokerListsItsSteps(t *testing.T) {

@@ -18,13 +18,11 @@ import (
 	"kafsck/cli/repairrun"
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -33,6 +31,8 @@ import (
 	"kafsck/report"
 	"kafsck/report/page"
 	"kafsck/report/repairs"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // pathRepair is kafsck repair PATH, which joins repair plan and repair apply --in-place.

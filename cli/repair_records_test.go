@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestPlanOfRecords: BR-26b has a batch with a right CRC, a count of 10 and 9 records, which shows only

@@ -14,14 +14,14 @@ import (
 	"kafsck/cli/repairrun"
 	"kafsck/cli/request"
 	"kafsck/incident"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/repair/adopt"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/repair/rebuild"
 	"kafsck/repair/reinstate"
 	"kafsck/report/repairs"
+	"kafsck/verdict/runbook"
 )
 
 // reinstateOptions are the flags of repair plan that bring back deleted topics or lost metadata.

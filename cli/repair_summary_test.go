@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 func TestDryRunSumsUpALargePlanButShowsItsCheckpoints(t *testing.T) {

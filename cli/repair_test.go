@@ -13,11 +13,11 @@ import (
 	"testing"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/format/archive"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 )
 

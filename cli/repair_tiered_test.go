@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/checkpoint"
-	"kafsck/finding"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/checkpoint"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
 )
 
 const (

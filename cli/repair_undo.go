@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/report/page"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // acknowledged is a record that its producer got an acknowledgement for.

@@ -9,11 +9,11 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
-	"kafsck/finding"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/archive"
+	"kafsck/incident/finding"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/visible"
 )
 
 // No command is parsed here: the request is a plain value, and the folder supplies the rest.

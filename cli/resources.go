@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/budget"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 )
 

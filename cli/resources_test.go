@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/budget"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 func TestResourceFlags(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // restore plans and applies a restore in place. Afterwards every node starts and keeps its partitions.

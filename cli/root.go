@@ -12,15 +12,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/check"
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/unnamed"
+	"kafsck/incident/check"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/replica/unnamed"
+	"kafsck/verdict/runbook"
 )
 
 const pathHelp = `

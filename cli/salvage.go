@@ -12,15 +12,15 @@ import (
 	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/planverdict"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
 	"kafsck/repair/salvage"
 	"kafsck/report"
 	"kafsck/report/repairs"
+	"kafsck/verdict"
+	"kafsck/verdict/planverdict"
 )
 
 type salvageOptions struct {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/testing/fakecluster"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/fakecluster"
+	"kafsck/internal/fixture"
 )
 
 // Group billing has read events-0 to its end, and the salvage loses the last batch.

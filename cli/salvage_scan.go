@@ -12,10 +12,9 @@ import (
 	"kafsck/cli/repairrun"
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/planverdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/repair/apply"
 	"kafsck/repair/carve"
@@ -23,6 +22,7 @@ import (
 	"kafsck/report/page"
 	"kafsck/report/repairs"
 	"kafsck/segment"
+	"kafsck/verdict/planverdict"
 )
 
 // runSalvageScan looks for batches in a file.

@@ -9,10 +9,10 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
+	"kafsck/records/registry"
 )
 
 const schemaHelp = `--value-format schema decodes Avro, Protobuf and JSON in Schema Registry framing,

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/exit"
+	"kafsck/internal/logtest"
 )
 
 // A filter must never pass over records in silence because kafsck cannot decode them.

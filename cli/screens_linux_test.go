@@ -8,10 +8,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // narrowScreen returns what a command prints on a terminal of 80 columns, and requires that it fits.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
+	"kafsck/internal/logtest"
 )
 
 // recordedNodes returns the log directories below a folder, and each folder that has several of them.

@@ -18,7 +18,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/cli"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 var update = flag.Bool("update", false, "write what the scripts' commands print into the scripts")

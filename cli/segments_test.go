@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestManySegments: 20,000 segments at level files take seconds, not minutes.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // Empty directories make the brokers large enough that the unselected partitions are not listed.

@@ -14,7 +14,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/place"
 	"kafsck/cli/request"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // addSelectorFlags adds the flags with which dump, grep and export choose records.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // bytesReadSoFar counts for the entire process, so a test that uses it must not be parallel.

@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
 	"kafsck/segment"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
+	"kafsck/internal/logtest"
 )
 
 func TestCommandsSelectTheSameRecords(t *testing.T) {

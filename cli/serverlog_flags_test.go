@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestServerLogCutGzip: a .gz with garbage behind it, and one that is cut: the lines that could

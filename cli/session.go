@@ -14,16 +14,16 @@ import (
 	"kafsck/cli/metrics"
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
-	"kafsck/finding"
+	"kafsck/format/restorecall"
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/incident/finding"
+	"kafsck/incident/knownfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/report/diagnosis"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // session is the inputs of one command, discovered and opened, with what its

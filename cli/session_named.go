@@ -10,9 +10,9 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/incident/model"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

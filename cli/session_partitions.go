@@ -8,9 +8,9 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 // This file goes through the partitions, and keeps count of what could not be read.

@@ -10,11 +10,11 @@ import (
 	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/verdict/nodes"
+	"kafsck/verdict/runbook"
 )
 
 // newPaths returns the settings with which the printers name things and decide how much to show.

@@ -10,12 +10,12 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/incident"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/verdict/closing"
 )
 
 // This file decides whether the inputs and the filters leave a verb anything to judge.

@@ -6,10 +6,10 @@ import (
 
 	"kafsck/cli/metrics"
 	"kafsck/cli/shard"
-	"kafsck/finding"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/incident/finding"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // shardedOutputs are the outputs of the verbs that can be split. A run and a merge share them.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // On a cluster with dozens of partitions, every verb prints a summary, and --full prints more.

@@ -3,8 +3,8 @@ package cli
 import (
 	"slices"
 
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
+	"kafsck/verdict/runbook"
 )
 
 // views are the verbs that only show one evidence of an incident's folder.

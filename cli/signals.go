@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/repair/apply"
 )
 

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // signalled runs the program, waits until it has something below a folder open, and sends it signals,

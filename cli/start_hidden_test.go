@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // TestStartHides: after a clean shutdown a log whose last index entry points at a torn batch ends at the

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	start "kafsck/internal/base/decision"
-	"kafsck/internal/testing/fixture"
+	start "kafsck/internal/decision"
+	"kafsck/internal/fixture"
 )
 
 // startAnswer is what one command says about the start of a single node.

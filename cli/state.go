@@ -3,11 +3,11 @@ package cli
 import (
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
+	"kafsck/incident/finding"
 	"kafsck/report/page"
 	"kafsck/report/repairs"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // This file makes the one answer of a run. The printers find it in the scope.

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"kafsck/cli/exportrun"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/words"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/words"
 )
 
 func TestBusyClusterIsSummarised(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
 )
 
 // switchTrials has, for each verb, commands on which a switch that counted as given would show. They run in a

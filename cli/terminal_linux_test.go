@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"kafsck/cli/console"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // pty opens a pseudo terminal; what is written to the terminal can be read from

@@ -13,11 +13,11 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
+	"kafsck/verdict/closing"
 )
 
 // TestVerbsAgreeOnTransactions checks that txns, the plan, the export and the closing check give each transaction the

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/answer/starts"
+	"kafsck/incident/finding"
 	"kafsck/repair"
 	"kafsck/repair/plan"
+	"kafsck/verdict/starts"
 )
 
 // allowTrial lets the steps plan the repair of some logs before they ask for it. The plan is made once, and never written.

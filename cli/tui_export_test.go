@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"kafsck/cli/console"
-	"kafsck/export"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
+	"kafsck/records/export"
 	"kafsck/tui/state"
 )
 

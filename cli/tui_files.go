@@ -7,8 +7,8 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/dump"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/dumptext"
 	"kafsck/tui"
 )

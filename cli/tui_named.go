@@ -7,7 +7,7 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
 	"kafsck/logdir"
 )
 

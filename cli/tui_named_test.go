@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"kafsck/cli/console"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 )
 

@@ -10,18 +10,18 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/cli/request"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/replica/transactions"
 	"kafsck/report"
 	"kafsck/report/clients"
+	"kafsck/verdict"
 )
 
 type txnsOptions struct {

@@ -3,8 +3,8 @@ package cli
 import (
 	"testing"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // Every field of the lines of txns stands in the JSON reference.

@@ -13,17 +13,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/cli/usage"
+	"kafsck/format/archive"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/files/archive"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 type usageOptions struct {

@@ -15,16 +15,16 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/shard"
 	"kafsck/cli/statement"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/logs/unnamed"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
+	"kafsck/replica/unnamed"
 	"kafsck/report"
 	"kafsck/report/diagnosis"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // verdictOptions are the flags of kafsck PATH...

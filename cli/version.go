@@ -1,6 +1,6 @@
 package cli
 
-import "kafsck/internal/base/buildinfo"
+import "kafsck/internal/buildinfo"
 
 func thisBuild() buildinfo.Build { return buildinfo.This() }
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // A snapshot of a running node's volume has the original .lock, which nobody holds. No test can backdate a file's

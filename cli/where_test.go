@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/query"
+	"kafsck/internal/fixture"
+	"kafsck/records/query"
 )
 
 // kafkaFields are the fields of a line of kafka-dump-log; those of a record include its batch's.

@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestWrongEpochStartAddsNoLoss(t *testing.T) {

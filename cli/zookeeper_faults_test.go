@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // After any fault in ZooKeeper's files, no verb has an internal error, and a bundle of these files predicts the same starts.

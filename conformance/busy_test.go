@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	"kafsck/internal/base/threshold"
+	"kafsck/internal/budget"
 )
 
 // freshSeeds returns some new seeds in a row, unless KAFSCK_BUSY_SEEDS lists others.
@@ -45,6 +45,6 @@ func runDrill(t *testing.T, args ...string) {
 
 // TestBusyDrillWithTinyThresholds runs an unclean election and a power cut from quick bundles.
 func TestBusyDrillWithTinyThresholds(t *testing.T) {
-	t.Setenv(threshold.Variable, "1")
+	t.Setenv(budget.TinyVariable, "1")
 	runInLab(t, "-m", "drill", "15,76", "--by-hand")
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/segment"
 )
 

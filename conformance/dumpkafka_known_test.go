@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/kraft"
+	"kafsck/format/kraft"
 )
 
 // This file recognises the known kinds of difference from kafka-dump-log on damaged bytes.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 var codecs = []logtest.Codec{logtest.None, logtest.Gzip, logtest.Snappy, logtest.LZ4, logtest.Zstd}

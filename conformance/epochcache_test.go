@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/format/checkpoint"
 )
 
 // epochScript is one request of the mode "epochs".

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/format/checkpoint"
 )
 
 // The follower's dialogue with its leader, played with the answers of Kafka's own

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 var updateLoads = flag.Bool("update-loads", false, "write what Kafka does to the recordings' directories into ../broker/testdata/loads.jsonl")

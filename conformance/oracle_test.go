@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"kafsck/epoch"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

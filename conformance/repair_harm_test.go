@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // TestRepairedHarm damages recordings in up to five random places at once, repairs them, and has Kafka

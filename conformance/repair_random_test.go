@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/testing/logtest"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/logtest"
 	"kafsck/repair"
 	"kafsck/repair/epochfile"
 )

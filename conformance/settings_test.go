@@ -12,7 +12,7 @@ import (
 // TestTopicSettingsOfEachRelease checks the record of Kafka's definitions, against which package clusterstate tests
 // its table. The releases are those whose jars run.sh has fetched.
 func TestTopicSettingsOfEachRelease(t *testing.T) {
-	record, err := os.ReadFile("../internal/admin/clusterstate/testdata/settings.txt")
+	record, err := os.ReadFile("../broker/clusterstate/testdata/settings.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +37,7 @@ func TestTopicSettingsOfEachRelease(t *testing.T) {
 
 // TestBrokerKeysOfEachRelease does the same for the keys of server.properties.
 func TestBrokerKeysOfEachRelease(t *testing.T) {
-	record, err := os.ReadFile("../internal/admin/clusterstate/testdata/broker-keys.txt")
+	record, err := os.ReadFile("../broker/clusterstate/testdata/broker-keys.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

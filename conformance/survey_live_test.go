@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 )
 
 // notFromThisCluster has the fields of a survey that lab/survey.py cannot bring about, each with what it takes.

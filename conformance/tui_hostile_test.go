@@ -12,7 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // evil is text that drives a terminal which believes it: title, colour, cursor, a device

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // tuiRecordings are what the browser is walked through.

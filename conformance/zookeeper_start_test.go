@@ -12,9 +12,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/formats/zookeeper"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/format/zookeeper"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/formats/zookeeper"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/zookeeper"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 )
 

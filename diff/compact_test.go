@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"kafsck/diff"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/budget"
+	"kafsck/internal/logtest"
 )
 
 // cleanedPair makes two replicas that were cleaned up to different offsets. lost are the latest

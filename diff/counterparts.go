@@ -3,7 +3,7 @@ package diff
 import (
 	"math"
 
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

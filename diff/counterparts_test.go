@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kafsck/diff"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -2,7 +2,7 @@ package diff
 
 import (
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Kind names how two copies differ.

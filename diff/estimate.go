@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )

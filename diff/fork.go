@@ -5,14 +5,14 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/threshold"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )
 
 // marginBytes is how much of both logs is compared by record around a place at which their timestamps meet.
-var marginBytes = int64(threshold.Of(128<<10, 256))
+var marginBytes = int64(budget.Threshold(128<<10, 256))
 
 // apartRange is a range in which two logs have batches of different leader epochs and different times at every offset.
 // Equal records have equal timestamps, so such a range has none.

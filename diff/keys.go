@@ -5,9 +5,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/files/spill"
+	"kafsck/internal/budget"
+	"kafsck/internal/spill"
 )
 
 // These limits hold for all jobs together, under the default memory budget.
@@ -59,7 +58,7 @@ const (
 )
 
 func newLatestKeys() *latestKeys {
-	return &latestKeys{pending: map[xxh3.Uint128]candidate{}, limit: budget.PerJob(threshold.Of(maxKeys, 64)), store: &spill.Store{Memory: budget.PerJob(threshold.Of(bucketBytes, 1024))}}
+	return &latestKeys{pending: map[xxh3.Uint128]candidate{}, limit: budget.PerJob(budget.Threshold(maxKeys, 64)), store: &spill.Store{Memory: budget.PerJob(budget.Threshold(bucketBytes, 1024))}}
 }
 
 // waiting reports whether further records can change the result.
@@ -99,7 +98,7 @@ func (k *latestKeys) write(key xxh3.Uint128, c candidate, flags byte) {
 	if flags&flagCandidate != 0 {
 		p = binary.AppendVarint(p, int64(c.epoch))
 	}
-	if len(p) > threshold.Of(bucketPage, 128)-64 {
+	if len(p) > budget.Threshold(bucketPage, 128)-64 {
 		if k.err == nil {
 			var page spill.Page
 			page, k.err = k.store.Put(p)

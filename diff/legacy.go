@@ -5,7 +5,7 @@ import (
 	"iter"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica/block"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/budget"
 )
 
 // loneRecords are records of a compacted log that another log lacks, and that only the other's own records of their keys

@@ -3,8 +3,8 @@ package diff
 import (
 	"cmp"
 
-	"kafsck/internal/logs/counterpart"
 	"kafsck/replica/block"
+	"kafsck/replica/counterpart"
 )
 
 // outcomes looks up what became of the transactions of one log. It reads the markers when they are first needed.

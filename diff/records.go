@@ -9,11 +9,11 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/counterpart"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/counterpart"
 	"kafsck/segment"
 )
 

@@ -3,8 +3,8 @@ package diff
 import (
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/budget"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

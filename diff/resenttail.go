@@ -6,14 +6,14 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/resend"
+	"kafsck/replica"
 )
 
 // resentTail collects records that may be retries of a log's own unreplicated tail. Once the log has compacted that
 // tail, nothing is left to match them with. They then count as compacted rather than lost, provided that the log has a
 // later record with the same key. That record must not be older by its timestamp, because a retry keeps its own.
 type resentTail struct {
-	window  resend.Window
+	window  replica.ResendWindow
 	records []resentRecord
 }
 
@@ -33,7 +33,7 @@ func (t *resentTail) add(log Content, e *entry) bool {
 		return false
 	}
 	if t.window == nil {
-		t.window = resend.Window{}
+		t.window = replica.ResendWindow{}
 	}
 	if !t.window.Add(b) {
 		return false

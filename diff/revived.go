@@ -7,7 +7,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 	"kafsck/replica"
 )
 

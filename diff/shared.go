@@ -4,9 +4,8 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/threshold"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 
@@ -100,7 +99,7 @@ func remember[T any](a, b Content, span replica.Span, reuse spanTest, compute fu
 		}
 	}
 	value, bytes, err := compute()
-	if err == nil && bytes != notKept && len(earlier) < threshold.Of(maxResults, 1) {
+	if err == nil && bytes != notKept && len(earlier) < budget.Threshold(maxResults, 1) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		lists.AppendAt(s.results, pair, result{span, budget.Cache(&value, bytes)})

@@ -5,8 +5,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

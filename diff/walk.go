@@ -3,7 +3,7 @@ package diff
 import (
 	"cmp"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )

@@ -3,8 +3,8 @@ package epoch
 import (
 	"slices"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
 )
 
 // Entry is one line of leader-epoch-checkpoint: the first offset written, or

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // DifferenceKind names one way in which leader-epoch-checkpoint can differ from

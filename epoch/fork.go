@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Fork says whether two logs have diverged, and where. Offset may lie below the first batch of either log.

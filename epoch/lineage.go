@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Range is one run of offsets written under one leader epoch.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // rangeIndex answers which epochs the batches of a range of offsets carry.

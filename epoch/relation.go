@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Log is what one replica knows about its own leader epochs.

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/replica"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/verdict"
 )
 
 // withoutPaths removes the files whose path contains a text.

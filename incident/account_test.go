@@ -9,14 +9,14 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/finding"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
-	"kafsck/serverlog"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // spansAndCauses lists losses as "from-to records cause", with ? for what is not recorded.

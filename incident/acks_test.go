@@ -9,11 +9,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/verdict"
 )
 
 // TestAcks gives the producers' own acknowledgement log too: losses of which the

@@ -10,14 +10,14 @@ import (
 	"testing/fstest"
 
 	"kafsck/broker"
-	"kafsck/commitment"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 func TestStoredSettingsAreValidatedAsTheReleaseDoes(t *testing.T) {

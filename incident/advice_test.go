@@ -5,9 +5,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
 )
 
 // only returns the one finding of a code.

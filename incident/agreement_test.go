@@ -11,10 +11,10 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 // withZooKeeperOf returns the brokers of one stage with the ZooKeeper of another.

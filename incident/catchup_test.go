@@ -14,7 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // What the follower of replica-rebuild did between stage-a and stage-b, by its own

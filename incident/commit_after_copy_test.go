@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/verdict"
 )
 
 // The group had read up to offset 425 of the new leader's log, whose copy ends at offset 419.

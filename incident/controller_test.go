@@ -6,11 +6,11 @@ import (
 	"slices"
 	"testing"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident"
 	"kafsck/incident/controller"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/testing/fixture"
-	"kafsck/kraft"
+	"kafsck/internal/fixture"
 )
 
 // brokerStep is a broker event with what the controller knew when it happened.

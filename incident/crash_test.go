@@ -9,14 +9,14 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/commitment"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/fixture"
-	"kafsck/serverlog"
+	"kafsck/internal/fixture"
+	"kafsck/verdict"
 )
 
 // powerCuts are recordings of one cluster before and after its start.

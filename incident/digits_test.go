@@ -7,12 +7,12 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/check"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

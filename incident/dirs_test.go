@@ -9,13 +9,13 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/format/internaltopic"
 	"kafsck/incident"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/rofstest"
-	"kafsck/internaltopic"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 )
 

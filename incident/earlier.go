@@ -1,9 +1,9 @@
 package incident
 
 import (
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/ensemble"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
 )
 
 // StateInZooKeeper returns what the ZooKeeper servers among these inputs know of a cluster whose brokers are among

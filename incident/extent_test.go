@@ -9,12 +9,12 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/finding"
+	"kafsck/cli/demodata"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/files/demodata"
-	"kafsck/internal/logs/extent"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/logdir/extent"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
 )
 
 // copyDir puts the files of a partition directory under another name as well.

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/check"
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

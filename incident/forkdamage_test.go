@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // problems lists the losses, and the findings above a note.

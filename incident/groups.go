@@ -5,10 +5,10 @@ import (
 	"iter"
 	"slices"
 
+	"kafsck/broker/groupreset"
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internaltopic"
 )
 
 // QueryGroups is like Groups, but reads only Options.OffsetsPartitions. Call it before anything else that reads commits.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"testing/fstest"
 
 	"kafsck/incident"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
-	"testing/fstest"
 )
 
 // BenchmarkGroups reads a partition of __consumer_offsets with 400,000 commits, in batches of

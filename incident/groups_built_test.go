@@ -9,11 +9,11 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident"
 	"kafsck/incident/topics"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internaltopic"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident"
 	"kafsck/incident/topics"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internaltopic"
+	"kafsck/internal/logtest"
 )
 
 // meetingOf returns the only position of a group, after it has met its log and its coordinator.

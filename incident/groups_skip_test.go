@@ -9,7 +9,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/topics"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // epochLog has ten records for each epoch given. A batch's time grows with its epoch.

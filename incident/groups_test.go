@@ -13,10 +13,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident"
 	"kafsck/incident/topics"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internaltopic"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 )
 

@@ -3,9 +3,9 @@ package incident_test
 import (
 	"testing"
 
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
 )
 
 // TestSoundBytesRaiseNothing: no recorded directory has damaged bytes, whatever

@@ -13,12 +13,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"kafsck/format/kraft"
 	"kafsck/incident"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/kraft"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

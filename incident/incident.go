@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"kafsck/broker/zkstate"
 	"kafsck/incident/crash"
 	"kafsck/incident/inspect"
 	"kafsck/incident/known"
@@ -13,7 +14,6 @@ import (
 	"kafsck/incident/reader"
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
-	"kafsck/internal/admin/zkstate"
 	"kafsck/logdir"
 )
 

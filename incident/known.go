@@ -2,8 +2,8 @@ package incident
 
 import (
 	"kafsck/incident/known"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 )
 

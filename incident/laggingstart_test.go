@@ -7,8 +7,8 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/plantest"
+	"kafsck/internal/fixture"
+	"kafsck/repair/plantest"
 )
 
 // Broker 1 has just written a checkpoint without epoch 0, and its log starts are not due yet.

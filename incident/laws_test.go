@@ -15,15 +15,15 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/serverlog"
 )
 
 // recordedIncidents lists the stages of each recording in the order of time.

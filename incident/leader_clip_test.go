@@ -7,10 +7,10 @@ import (
 	"testing/fstest"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/replica"
 )
 

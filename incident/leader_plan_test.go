@@ -10,7 +10,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/predict"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestPlanOfDivergence: in stage-b broker 1 must be up before broker 2 for one topic, and must

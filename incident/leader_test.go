@@ -10,11 +10,11 @@ import (
 	"testing/fstest"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func predictWith(version string) incident.Options {

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strconv"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/replica/copywindow"
 )
 
 // This file says why clients get nothing although no file is at fault. None of it is a loss.

@@ -9,8 +9,8 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // TestLossesOfOneBroker: what the cases made from field reports have lost, by what was done to them:

@@ -5,8 +5,8 @@ import (
 
 	"kafsck/incident/missed"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

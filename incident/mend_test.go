@@ -7,10 +7,10 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // flip changes a byte of a file.

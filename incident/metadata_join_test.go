@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 )
 

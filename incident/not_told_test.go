@@ -5,9 +5,9 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 )
 
 // TestUnreadLogIsNamed: a .log that cannot be opened is told once, under its path as the user knows it,

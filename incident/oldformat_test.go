@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestOldFormat: the recordings of message format 0 and 1, in which acknowledged records were

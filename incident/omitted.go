@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

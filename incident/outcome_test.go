@@ -6,8 +6,8 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
 	"kafsck/replica/transactions"
 )
 

@@ -7,7 +7,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestOverlappingSegments: base/R3, three equal replicas with segments 0, 100 and 200. On one of

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // pair is one case of the pairs archive: a recorded cluster with one precise

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"kafsck/format/bundle"
 	"kafsck/incident/asked"
 	"kafsck/incident/compare"
 	"kafsck/incident/crash"
@@ -18,8 +19,7 @@ import (
 	"kafsck/incident/reader"
 	"kafsck/incident/rejoin"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/overlap"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/overlap"
 	"kafsck/logdir"
 )
 

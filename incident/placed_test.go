@@ -7,12 +7,12 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // A power cut that removes only seconds leaves files much like those of a copy of running brokers.

@@ -4,8 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/broker/clusterstate"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/history"
 	"kafsck/incident/inspect"
 	"kafsck/incident/model"
@@ -14,7 +15,6 @@ import (
 	"kafsck/incident/reader"
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/logdir"
 )
 

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestQuickSkipsEqualMetadata(t *testing.T) {

@@ -11,12 +11,12 @@ import (
 	"testing/fstest"
 
 	"kafsck/broker"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 )

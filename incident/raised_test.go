@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/finding"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
 )
 
 // raisedElsewhere names the test of each code that TestEveryCode cannot raise by one change to a recording. An entry is
@@ -22,7 +22,7 @@ var raisedElsewhere = map[finding.Code]string{
 	"missed-tombstone":               "cli/testdata/script/missed.txtar",
 	"log-of-other-cluster":           "cli/testdata/script/other-cluster.txtar",
 	"missed-marker":                  "cli/testdata/script/missed.txtar",
-	"deletion-undone":                "internal/testing/historytest.TestUndoneDeletionOfATieredLogIsNamed",
+	"deletion-undone":                "internal/historytest.TestUndoneDeletionOfATieredLogIsNamed",
 	"log-start-outdated":             "cli.TestOutdatedLogStartIsLowered",
 	"embedded-batch":                 "check.TestEmbeddedBatch",
 	"epoch-file-lacks-remote":        "cli.TestShortCheckpointOfTieredLog",

@@ -13,13 +13,13 @@ import (
 	"testing/fstest"
 
 	"kafsck/diff"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/serverlog"
 )
 
 var recordingsWithAcks = []string{

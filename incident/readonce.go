@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
 

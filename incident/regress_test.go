@@ -5,10 +5,10 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 )
 
 // two describes two brokers with the same log of t-0 and lets each be changed.

@@ -7,8 +7,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/incident/predict"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

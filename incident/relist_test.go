@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 )
 

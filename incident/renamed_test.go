@@ -14,7 +14,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestRenamed changes broker ids, topic names and directory names everywhere, in

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestLeaderByServerLogs: without metadata and without leader epochs only the brokers' own

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/commitment"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
-	"kafsck/serverlog"
+	"kafsck/incident/commitment"
+	"kafsck/internal/fixture"
 )
 
 // Broker 2 led alone, and then broker 1 was elected uncleanly. Broker 1 has 7 records of resent and shifted that their

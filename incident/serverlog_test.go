@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/commitment"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // serverLogs reads the logs that the brokers of a recording wrote, over all of its

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // The recorded topic sets no cleanup.policy, so the brokers' default decides, if the cluster state shows that.

@@ -7,12 +7,12 @@ import (
 	"testing/fstest"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

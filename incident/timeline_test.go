@@ -11,10 +11,10 @@ import (
 	"testing/fstest"
 	"time"
 
+	"kafsck/format/serverlog"
 	"kafsck/incident"
 	"kafsck/incident/history"
-	"kafsck/internal/testing/fixture"
-	"kafsck/serverlog"
+	"kafsck/internal/fixture"
 )
 
 // timeline tells the timeline of a tree.

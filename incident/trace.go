@@ -3,9 +3,9 @@ package incident
 import (
 	"context"
 
+	"kafsck/broker/groupreset"
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
-	"kafsck/internal/admin/groupreset"
 )
 
 // Tracer returns a tracer that takes the replicas as extended after a crash, unless shortest is set.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 )
 
 // lastSegment returns the name of the newest segment whose path has a text and for whose bytes holds is true.

@@ -8,7 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/txns"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // The leader has the marker at offset 163. This follower ends at 157, and is further ahead only in __transaction_state.

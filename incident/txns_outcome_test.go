@@ -8,7 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/txns"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // The unclean election of zookeeper-busy cut off the COMMIT marker of the transaction at offset 319 of ledger-0, and

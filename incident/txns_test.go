@@ -13,10 +13,10 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/txns"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 )
 

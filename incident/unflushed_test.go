@@ -11,14 +11,14 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/commitment"
+	"kafsck/format/bundle"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
-	"kafsck/serverlog"
+	"kafsck/verdict"
 )
 
 // unflushedTruth says where the logs were cut, and which acknowledged offsets the final read did not return.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/plantest"
+	"kafsck/internal/fixture"
+	"kafsck/repair/plantest"
 )
 
 func TestASegmentThatIsGoneBeforeItsUploadIsALoss(t *testing.T) {

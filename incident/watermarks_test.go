@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestWatermarkOfTheTopicBefore: below-hw-clean stage-a, in which nothing is lost. The line of

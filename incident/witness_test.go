@@ -5,10 +5,10 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // TestHealthyInternalTopics: recordings with group commits, transactions and tiered

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"kafsck/format/zookeeper"
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/formats/zookeeper"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/verdict"
 )
 
 func TestCrashOfBrokersWhoseRegistrationsArePurged(t *testing.T) {

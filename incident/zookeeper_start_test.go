@@ -9,13 +9,13 @@ import (
 	"testing/fstest"
 
 	"kafsck/broker"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 const frozenMs = 1798250524396 // the time of the last transaction in zookeeper-busy/healthy-frozen

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/commitment"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
 )
 
 // The permission bits that a broker needs.

@@ -7,8 +7,8 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/internal/rofs"
 )
 
 type (

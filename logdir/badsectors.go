@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
+	"kafsck/internal/spans"
 )
 
 // ByteRange is the bytes [From, To) of a file.

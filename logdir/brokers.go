@@ -9,13 +9,12 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/formats/wire"
+	"kafsck/format/archive"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 )
 
 // identity is what is known about the broker of one log directory.
@@ -307,7 +306,7 @@ func shared(a, b member) string {
 		}
 	}
 	if a.fd.Metadata != nil && b.fd.Metadata != nil {
-		return "both hold " + metalog.Dir
+		return "both hold " + MetadataDir
 	}
 	return ""
 }

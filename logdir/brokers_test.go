@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 // brokersOf tells only brokers, how they are known, and their directories.

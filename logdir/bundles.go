@@ -6,9 +6,9 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/internal/rofs"
 )
 
 // foundBundle is a bundle among the inputs.

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"time"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/bundle"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/rofs"
 )
 
 // Case is all inputs of one run.

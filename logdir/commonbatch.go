@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/segment"
 )
 

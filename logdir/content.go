@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/internal/rofs"
 )
 
 // content is what the first bytes say of a file whose name is not one of Kafka's.

@@ -10,11 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/lostfound"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // This file decides which logs are copies of one partition, where their names do not say so.
@@ -124,7 +122,7 @@ func (a namedLog) mayBeCopyOf(b namedLog) bool {
 
 // areOfOneLostFound reports whether two logs come from the same disk, which has only one replica of a partition.
 func areOfOneLostFound(a, b string) bool {
-	return lostfound.IsEntry(a) && lostfound.IsEntry(b) && filepath.Dir(a) == filepath.Dir(b)
+	return IsLostFoundEntry(a) && IsLostFoundEntry(b) && filepath.Dir(a) == filepath.Dir(b)
 }
 
 // pairCopies gives one partition name to the logs that may be copies of each other, and of no further log.
@@ -195,7 +193,7 @@ func (d *discovery) assume(group []namedLog) {
 	// Copies of the metadata log are joined and not compared, so that name must not be given here.
 	name, isShown := lists.Find(readings, func(r DirName) bool {
 		isContradicted := slices.ContainsFunc(group, func(l namedLog) bool { return len(l.readings) > 0 && !slices.Contains(l.readings, r) })
-		return !isContradicted && r.Topic != metalog.Topic
+		return !isContradicted && r.Topic != MetadataTopic
 	})
 	if !isShown {
 		name = namelessLog(strings.Join(lists.Head(topics, longestName), "+"))

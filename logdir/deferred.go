@@ -6,16 +6,15 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/overlap"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/overlap"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 )
 
 // deferFrom is the number of entries from which a log directory is worth listing only in part.
-var deferFrom = threshold.Of(256, 0)
+var deferFrom = budget.Threshold(256, 0)
 
 // mostSampled limits the deferred directories around a named partition whose active segments are looked for. Without it, a
 // loop over the partitions would open each directory once for each other one.

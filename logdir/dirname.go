@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lazy"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lazy"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 )
 
 // Options of a discovery.

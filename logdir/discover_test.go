@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 // twoBrokers is a folder of two brokers, the first with two disks.

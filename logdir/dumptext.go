@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"io"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/textfile"
+	"kafsck/format/textfile"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
 )
 
 var (

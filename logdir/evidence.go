@@ -1,9 +1,6 @@
 package logdir
 
-import (
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/files/rofs"
-)
+import "kafsck/internal/rofs"
 
 // addEvidence adds the metadata log and the partitions of __remote_log_metadata to each Partial log directory. They
 // describe the leader epochs of the partitions that were named.
@@ -15,7 +12,7 @@ func (d *discovery) addEvidence() {
 		top := &folder{in: fd.in, name: fd.Root, shown: fd.Path}
 		for _, name := range fd.names() {
 			dn, err := ParseDirName(name)
-			describesOthers := dn.Topic == metalog.Topic || isRemoteMetadata(name)
+			describesOthers := dn.Topic == MetadataTopic || isRemoteMetadata(name)
 			if err != nil || dn.State != Live || !describesOthers {
 				continue
 			}

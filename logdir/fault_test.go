@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 )
 
 type operation struct{ op, name string }

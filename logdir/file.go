@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"time"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 // Kind is what a name says a file is.

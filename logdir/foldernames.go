@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/base/lazy"
+	"kafsck/internal/lazy"
 )
 
 var (

@@ -4,9 +4,8 @@ import (
 	"io/fs"
 	"path"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/lostfound"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/format/bundle"
+	"kafsck/format/zookeeper"
 )
 
 // IsLogDir reports whether a folder has a file that only a log directory has.
@@ -77,5 +76,5 @@ func (d *LogDir) DataBelow(folder string) (file string, err error) {
 }
 
 func (d *LogDir) isUnnamedSegment(name string, e fs.DirEntry) bool {
-	return lostfound.IsEntry(name) && e.Type().IsRegular() && contentOf(d.FS, path.Join(d.Root, name), e.Name()).segment
+	return IsLostFoundEntry(name) && e.Type().IsRegular() && contentOf(d.FS, path.Join(d.Root, name), e.Name()).segment
 }

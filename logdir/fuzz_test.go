@@ -10,9 +10,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 )
 
 // FuzzDiscover: whatever the names are, every file below the root is in exactly one place of the

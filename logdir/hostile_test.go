@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 )
 
 // TestLinks: links inside the tree are looked through once, at the end; links that leave it, dangle

@@ -1,8 +1,9 @@
 package logdir
 
 import (
-	"kafsck/internal/files/rofs"
 	"path"
+
+	"kafsck/internal/rofs"
 )
 
 // Cached lists the files in a remote-log-index-cache, by name: indexes of remote segments that

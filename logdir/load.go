@@ -9,11 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 )
 
 // Greatest sizes of the text files. A broker with 100,000 partitions of long names writes offset
@@ -300,9 +299,9 @@ func (d *discovery) partitionEntry(ld *LogDir, child *folder) {
 		if ld.Bare && child.kind() == partitionFolder {
 			why = d.nameless(child, err)
 		}
-	case dn.Topic == metalog.Topic && base != metalog.Dir:
+	case dn.Topic == MetadataTopic && base != MetadataDir:
 		// LogManager.loadLogs ignores every directory of this topic.
-		why = "a broker ignores directories of this topic, except for " + metalog.Dir
+		why = "a broker ignores directories of this topic, except for " + MetadataDir
 	}
 	if why != "" {
 		parent := &folder{in: child.in, name: ld.Root, shown: ld.Path}
@@ -325,7 +324,7 @@ func (d *discovery) addPartition(ld *LogDir, p *Partition) {
 }
 
 func (p *Partition) isMetadata() bool {
-	return p.Topic == metalog.Topic && p.Partition == 0 && p.State == Live
+	return p.Topic == MetadataTopic && p.Partition == 0 && p.State == Live
 }
 
 // partition loads a partition directory. It opens only its two or three text files.
@@ -349,7 +348,7 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 	case e.isDir():
 		fn.why = "a directory; a broker ignores it"
 	case fn.why == "" && (fn.kind == KindMetadataSnapshot || fn.kind == KindQuorumState) && !p.isMetadata():
-		fn.why = "a broker uses this file only in " + metalog.Dir
+		fn.why = "a broker uses this file only in " + MetadataDir
 	}
 	if why := e.unusable(); why != "" && !e.isDir() {
 		fn.why = why

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 // lockHeld reports whether another process holds the lock that a broker takes on .lock, and its process id. The id is 0

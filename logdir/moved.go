@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 )
 
 // MovedLog is a log that kafsck repair has moved out of its log directory, so that the broker fetches it again.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/wire"
+	"kafsck/format/bundle"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 )
 
 // DirState is what the name of a partition directory says about it.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 )
 
 // partitionInput loads a partition directory that is itself a PATH, with the files of the surrounding log directory if

@@ -1,6 +1,6 @@
 package logdir
 
-import "kafsck/internal/files/archive"
+import "kafsck/format/archive"
 
 // IsSegmentPipe reports whether a name stands for a pipe that begins with a record batch. It leaves the pipe unread.
 func IsSegmentPipe(o *Opener, name string) bool {

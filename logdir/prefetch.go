@@ -3,10 +3,10 @@ package logdir
 import (
 	"iter"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/overlap"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/internal/budget"
+	"kafsck/internal/overlap"
+	"kafsck/internal/rofs"
 )
 
 // maxPrefetched is the size of the largest text file that is read ahead. It bounds the memory of the

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 )
 
 // PrestartOrigin says where the end of a log comes from that kafsck prestart has kept.

@@ -4,11 +4,11 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/wire"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 )
 
 // IsFormerReplica reports whether the partition is one of LogDir.FormerReplicas.

@@ -7,10 +7,10 @@ import (
 	"io/fs"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 )
 
 // prestartFile is a file of kafsck prestart among the inputs.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 // expectedReplicas reads partition, broker, state and directory of every replica, by stage.

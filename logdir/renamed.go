@@ -9,10 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
 )
 
 // recovers reports whether compressed and renamed files are read in place of their originals.
@@ -155,7 +154,7 @@ func setAsideName(name string, beside *folder) (dn DirName, ok bool) {
 // setAside loads a partition directory that somebody renamed, because it may hold lost records.
 func (d *discovery) setAside(ld *LogDir, f *folder, e *entry) bool {
 	dn, ok := setAsideName(e.name, f)
-	if !ok || !d.recovers() || dn.Topic == metalog.Topic || repairFolder().MatchString(e.name) {
+	if !ok || !d.recovers() || dn.Topic == MetadataTopic || repairFolder().MatchString(e.name) {
 		return false
 	}
 	child := d.listChild(f, e)

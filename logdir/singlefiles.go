@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/format/checkpoint"
+	"kafsck/format/zookeeper"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
 	"kafsck/segment"
 )
 

@@ -1,6 +1,6 @@
 package logdir
 
-import "kafsck/internal/files/rofs"
+import "kafsck/internal/rofs"
 
 // Space describes the file system of a log directory.
 type Space = rofs.Space

@@ -12,8 +12,8 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 )
 
 var someTime = time.Date(2026, 11, 30, 1, 2, 3, 0, time.UTC)

@@ -3,7 +3,7 @@ package logdir
 import (
 	"path"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 // LogFile returns a .log that no directory has, such as batches from a leader or a segment that is only planned.

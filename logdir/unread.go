@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/lazy"
 )
 
 // This file holds the rule for what discovery does not use: a PATH, and anything that may hold a

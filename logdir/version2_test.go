@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

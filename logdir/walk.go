@@ -11,11 +11,11 @@ import (
 	"strings"
 	"syscall"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 )
 
 const (

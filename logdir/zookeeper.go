@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/format/zookeeper"
+	"kafsck/internal/lazy"
 )
 
 // zooKeeperFolder is the name of the folder that ZooKeeper makes in its dataDir and its dataLogDir.

@@ -3,9 +3,9 @@ package repair
 import (
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

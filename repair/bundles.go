@@ -3,7 +3,7 @@ package repair
 import (
 	"math"
 
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"

@@ -4,10 +4,10 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/diff/splice"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 )

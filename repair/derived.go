@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/logedit"

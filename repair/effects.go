@@ -3,8 +3,8 @@ package repair
 import (
 	"slices"
 
-	"kafsck/internal/answer/tails"
-	"kafsck/internal/base/spans"
+	"kafsck/incident/tails"
+	"kafsck/internal/spans"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"

@@ -5,9 +5,9 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

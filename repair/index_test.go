@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/repair/plan"
 )
 

@@ -5,17 +5,17 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
-	"kafsck/internal/admin/needs"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/fit"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/incident/needs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/logedit"
 	"kafsck/repair/plan"
+	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )
 
@@ -167,10 +167,10 @@ func (w *dirPlanner) patchedSegments(edit *logedit.Result) (edits []plan.Edit, a
 }
 
 // checkFit compares a planned segment with the files that the directory has for it. The second segment, if any, is the next one.
-func (w *dirPlanner) checkFit(planned []logedit.Segment) (fit.Result, error) {
+func (w *dirPlanner) checkFit(planned []logedit.Segment) (replica.Fit, error) {
 	content, err := assemble.Join(w.Ranges(planned[0].Pieces))
 	if err != nil {
-		return fit.Result{}, err
+		return replica.Fit{}, err
 	}
 	defer content.Close()
 	dir := new(*w.dir)
@@ -186,5 +186,5 @@ func (w *dirPlanner) checkFit(planned []logedit.Segment) (fit.Result, error) {
 		dir.Segments[at].Log = logdir.LogFile(files, s.Name, s.Base, content.Size) // the next one is not read
 	}
 	lists.SortBy(dir.Segments, func(s *logdir.Segment) int64 { return s.BaseOffset })
-	return fit.Check(w.Ctx, dir, planned[0].Base)
+	return replica.CheckFit(w.Ctx, dir, planned[0].Base)
 }

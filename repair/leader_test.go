@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/testing/fakecluster"
-	"kafsck/internal/testing/plantest"
+	"kafsck/format/restorecall"
+	"kafsck/incident/fakecluster"
+	"kafsck/internal/rofs"
 	"kafsck/repair"
 	"kafsck/repair/plan"
+	"kafsck/repair/plantest"
 )
 
 // planWithLeader plans the repair of one drawn replica, whose running leader has another. It describes the outcome.

@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

@@ -6,12 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/finding"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/incident/finding"
 	"kafsck/incident/quorum"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
@@ -19,7 +18,7 @@ import (
 )
 
 // MetadataDir is the directory of the cluster metadata log.
-const MetadataDir = metalog.Dir
+const MetadataDir = logdir.MetadataDir
 
 // restoredCodes are the findings that a restore repairs.
 var restoredCodes = []finding.Code{finding.MetadataLogDamaged, finding.MetadataSnapshotMissing, finding.MetadataSnapshotUnusable, finding.MetadataSnapshotConflict, finding.VoterDirectoryMismatch}

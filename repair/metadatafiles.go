@@ -4,12 +4,12 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/check"
 	"kafsck/epoch"
-	"kafsck/finding"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )

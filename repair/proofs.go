@@ -3,10 +3,10 @@ package repair
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/extent"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 )

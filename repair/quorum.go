@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )

@@ -1,7 +1,7 @@
 package repair
 
 import (
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

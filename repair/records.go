@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/records"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/epochfile"
@@ -70,7 +69,7 @@ func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
 		case f.Damage != nil || f.Kind != segment.Batch && f.Kind != segment.Legacy:
 			return nil
 		case f.Kind == segment.Legacy:
-			for r, err := range records.Of(f, &unzip) {
+			for r, err := range segment.StoredRecords(f, &unzip) {
 				if err != nil {
 					return nil
 				}

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/finding"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/copywindow"
+	"kafsck/broker/clusterstate"
+	"kafsck/incident/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/copywindow"
 )
 
 // After a crash, Kafka checks each log from its recovery point on, rebuilds those indexes, and truncates the log at the

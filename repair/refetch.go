@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/logedit"
 	"kafsck/replica"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

@@ -6,8 +6,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"

@@ -3,10 +3,10 @@ package repair
 import (
 	"slices"
 
-	"kafsck/checkpoint"
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/format/checkpoint"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

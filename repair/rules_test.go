@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/plantest"
 	"kafsck/repair"
 	"kafsck/repair/plan"
+	"kafsck/repair/plantest"
 )
 
 // drawn plans for some replicas, and returns the actions on broker 1.

@@ -4,8 +4,8 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

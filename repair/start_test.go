@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/repair"
 	"kafsck/repair/plan"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

@@ -6,9 +6,9 @@ import (
 
 	"kafsck/diff"
 	"kafsck/epoch"
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )

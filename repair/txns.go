@@ -4,12 +4,12 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/spans"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/logread"
 	"kafsck/replica/transactions"
 )
 

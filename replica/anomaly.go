@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 )

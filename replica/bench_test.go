@@ -8,8 +8,8 @@ import (
 	"testing/fstest"
 
 	"kafsck/batch"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"kafsck/batch"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/replica/block"
 	"kafsck/segment"
 )

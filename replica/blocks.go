@@ -4,14 +4,14 @@ import (
 	"iter"
 	"math"
 
-	"kafsck/internal/base/threshold"
+	"kafsck/internal/budget"
 	"kafsck/replica/block"
 	"kafsck/replica/blocktable"
 	"kafsck/replica/walk"
 )
 
 // worthKeeping is the minimum number of blocks for which readBlocks caches what it read.
-var worthKeeping = threshold.Of(1024, 2)
+var worthKeeping = budget.Threshold(1024, 2)
 
 // Blocks yields the blocks that have an offset in [from, to), in file order. A failed read is yielded last.
 //

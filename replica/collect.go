@@ -9,10 +9,10 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/producers"
 )
@@ -58,7 +58,7 @@ var ErrChanged = errors.New("the log changed while it was read")
 // Read is [Read] for a log that will be saved.
 func (c *Collector) Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	opt.Transactions, opt.KeepBlocks = true, true
-	opt.keepTransactions = int(min(max(c.Budget/128, c.RawBytes/1024, threshold.Of[int64](MinBundledTransactions, 8)), bundle.MaxRows/8))
+	opt.keepTransactions = int(min(max(c.Budget/128, c.RawBytes/1024, budget.Threshold[int64](MinBundledTransactions, 8)), bundle.MaxRows/8))
 	if l := c.readQuick(ctx, src, opt); l != nil {
 		return l, nil
 	}

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/spans"
 )
 
 // comparison holds the offsets at which two logs differ, and the offsets that could not be compared because a

@@ -8,7 +8,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

@@ -4,8 +4,8 @@ import (
 	"iter"
 	"math"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/spans"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 )

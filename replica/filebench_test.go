@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/batch"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

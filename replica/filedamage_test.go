@@ -14,9 +14,9 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/budget"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/replica/anomaly"
 	"kafsck/segment"
 )

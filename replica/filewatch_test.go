@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/segment"

@@ -5,13 +5,13 @@ import (
 	"math/bits"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/threshold"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/replica/block"
 )
 
 // maxWindows limits the memory of a fingerprint. When a log needs more windows, they are made wider.
-var maxWindows = threshold.Of(1<<14, 64) // takes 1 MiB
+var maxWindows = budget.Threshold(1<<14, 64) // takes 1 MiB
 
 // Window is a checksum of all blocks whose base offset lies in one aligned range of offsets. The checksums of two
 // adjacent windows add up to that of a window twice as wide.

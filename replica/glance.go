@@ -6,8 +6,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 	"kafsck/replica/readfile"

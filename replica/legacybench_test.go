@@ -3,7 +3,7 @@ package replica
 import (
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // legacyLog is a log of magic 1: single messages, or wrappers of 20.

@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/replica/block"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/budget"
 	"kafsck/replica/block"
 	"kafsck/replica/transactions"
 )
@@ -54,7 +54,7 @@ func (d *Described) verifiable(span Span) Span {
 // AddTransactions writes the transactions from shortly before an offset on that the first bundle lacks. It also writes
 // the first records of those that span a cut, because an abort can hide them. Call it after AddRanges.
 func (s *Supplement) AddTransactions(first *Described, since int64, cuts []int64) error {
-	from := max(since-threshold.Of[int64](transactionMargin, 200), 0)
+	from := max(since-budget.Threshold[int64](transactionMargin, 200), 0)
 	transactional := s.transactional || first.Transactional
 	if !transactional || from >= first.TransactionsFrom {
 		return nil
@@ -92,7 +92,7 @@ func (s *Supplement) AddTransactions(first *Described, since int64, cuts []int64
 		if from <= t.Marker && t.Marker < first.TransactionsFrom {
 			table = append(table, t)
 		}
-		if len(table) >= threshold.Of(transactionsPerTable, 8) {
+		if len(table) >= budget.Threshold(transactionsPerTable, 8) {
 			flush(t.Marker + 1)
 		}
 	}

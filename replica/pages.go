@@ -7,7 +7,7 @@ import (
 	"sort"
 	"sync"
 
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 	"kafsck/replica/headers"

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 	"kafsck/replica/headers"

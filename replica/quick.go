@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/probe"
 	"kafsck/replica/readfile"

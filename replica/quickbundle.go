@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

@@ -4,7 +4,7 @@ import (
 	"io"
 	"slices"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/replica/readfile"
 	"kafsck/segment"
 )

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/budget"
 	"kafsck/replica/block"
 )
 

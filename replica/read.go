@@ -9,8 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/logs/epochentries"
+	"kafsck/internal/budget"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
@@ -253,7 +252,7 @@ func (l *Log) findLogStart() {
 		l.LogStartOffset = l.Segments[0].BaseOffset
 	}
 	l.Loaded = l.load(l.Checkpoint)
-	l.Corrected = epochentries.Correct(l.Checkpoint, l.Lineage)
+	l.Corrected = epoch.CorrectEntries(l.Checkpoint, l.Lineage)
 	if v, ok := l.checkpointedStart(); ok && v > l.LogStartOffset {
 		l.LogStartOffset, l.LogStartSource = v, "checkpoint"
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"

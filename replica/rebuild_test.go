@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/replica/producers"
 	"kafsck/segment"
 )

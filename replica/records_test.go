@@ -9,9 +9,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

@@ -3,7 +3,7 @@ package replica
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 )

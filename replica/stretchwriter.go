@@ -8,17 +8,17 @@ import (
 	"sync"
 
 	"kafsck/batch"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/budget"
 	"kafsck/replica/block"
 	"kafsck/segment"
 )
 
 // A stretch whose batch headers are stored ends when it reaches any of these limits.
 var (
-	stretchBatches = threshold.Of(4096, 16)
-	stretchRecords = threshold.Of(1<<15, 64)
-	stretchPayload = threshold.Of(2<<20, 2<<10)
+	stretchBatches = budget.Threshold(4096, 16)
+	stretchRecords = budget.Threshold(1<<15, 64)
+	stretchPayload = budget.Threshold(2<<20, 2<<10)
 )
 
 // stretchWriter divides a log into ranges of offsets, called stretches, and writes each to the bundle at

@@ -5,9 +5,9 @@ import (
 	"context"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/logseek"
+	"kafsck/format/bundle"
+	"kafsck/internal/spans"
+	"kafsck/logdir/logseek"
 	"kafsck/replica/block"
 	"kafsck/replica/probe"
 	"kafsck/replica/walk"

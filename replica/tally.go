@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/producerids"
+	"kafsck/batch"
+	"kafsck/internal/lists"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 	"kafsck/replica/blocktable"
@@ -191,7 +191,7 @@ func (t *tally) addIntact(b *block.Block) {
 }
 
 func (l *Log) noteProducer(id int64) {
-	if id >= l.NextProducerID && id < producerids.Adopted {
+	if id >= l.NextProducerID && id < batch.AdoptedProducerIDs {
 		l.NextProducerID = id + 1
 	}
 }

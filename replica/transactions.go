@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/replica/block"
 	"kafsck/replica/transactions"
 	"kafsck/replica/walk"

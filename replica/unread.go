@@ -5,7 +5,7 @@ import (
 	"math"
 	"sort"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica/block"
 	"kafsck/replica/probe"

@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/readfile"

@@ -3,7 +3,7 @@ package replica
 import (
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/replica/block"
 )

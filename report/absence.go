@@ -3,10 +3,10 @@ package report
 import (
 	"math"
 
-	"kafsck/internal/answer/absence"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/report/dumptext"
+	"kafsck/verdict/absence"
+	"kafsck/verdict/narrate"
 )
 
 type noRecordLine struct {

@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
+	"kafsck/verdict"
 )
 
 type comparisonLine struct {

@@ -1,9 +1,9 @@
 package report
 
 import (
-	"kafsck/internal/answer/jsonline"
 	"kafsck/repair/carve"
 	"kafsck/repair/plan"
+	"kafsck/report/jsonline"
 	"kafsck/segment"
 )
 

@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/throttle"
+	"kafsck/report/jsonline"
+	"kafsck/verdict/throttle"
 )
 
 type catchupLine struct {

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
+	"kafsck/verdict"
+	"kafsck/verdict/closing"
 )
 
 type closingLine struct {

@@ -5,10 +5,10 @@ import (
 
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/steps"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // TakesValue reports whether a start removes data from a partition directory, or leads to a loss

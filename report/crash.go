@@ -3,8 +3,8 @@ package report
 import (
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/verdict"
+	"kafsck/report/jsonline"
+	"kafsck/verdict"
 )
 
 type crashLine struct {

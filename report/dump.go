@@ -1,10 +1,10 @@
 package report
 
 import (
-	"kafsck/checkpoint"
-	"kafsck/internal/answer/jsonline"
+	"kafsck/format/checkpoint"
 	"kafsck/logdir"
 	"kafsck/report/dumptext"
+	"kafsck/report/jsonline"
 	"kafsck/segment"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/checkpoint"
+	"kafsck/format/checkpoint"
 	"kafsck/incident/model"
 	"kafsck/report/dumptext"
 )

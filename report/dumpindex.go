@@ -1,9 +1,9 @@
 package report
 
 import (
-	"kafsck/internal/logs/indexrows"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
+	"kafsck/segment/indexrows"
 )
 
 // This file prints index files and producer snapshots as JSON Lines. Package indexrows declares

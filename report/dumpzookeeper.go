@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/format/zookeeper"
 	"kafsck/report/dumptext"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
+	"kafsck/report/jsonline"
 )
 
 type epochRangeLine struct {

@@ -1,10 +1,10 @@
 package report
 
 import (
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/verdict"
 	"kafsck/report/inventory"
+	"kafsck/report/jsonline"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 type exportedLine struct {

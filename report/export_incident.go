@@ -1,6 +1,6 @@
 package report
 
-import "kafsck/internal/formats/receipt"
+import "kafsck/records/receipt"
 
 type lostPartitionLine struct {
 	Type string `json:"type"`

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
 	"kafsck/logdir"
 	"kafsck/report/inventory"
+	"kafsck/report/jsonline"
 )
 
 type logDirLine struct {

@@ -1,12 +1,12 @@
 package report
 
 import (
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/report/jsonline"
 )
 
 // Findings writes the findings of a partition.

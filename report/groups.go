@@ -3,10 +3,10 @@ package report
 import (
 	"slices"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/topics"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internaltopic"
 	"kafsck/report/clients"
+	"kafsck/report/jsonline"
 )
 
 type offsetsSourceLine struct {

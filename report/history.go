@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/history"
-	"kafsck/internal/answer/jsonline"
+	"kafsck/report/jsonline"
 	"kafsck/report/timeline"
 )
 

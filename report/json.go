@@ -7,8 +7,8 @@ import (
 	"io"
 	"strconv"
 
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/steps"
+	"kafsck/report/jsonline"
 )
 
 // Schema is the version of the JSON Lines format. Within one version, fields are only ever added.

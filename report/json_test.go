@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 )
 
 // A reader with floating point numbers would see 2^53+1 as 2^53.

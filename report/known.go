@@ -2,8 +2,8 @@ package report
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/verdict"
+	"kafsck/report/jsonline"
+	"kafsck/verdict"
 )
 
 // knownLossLine has a type of its own, so that programs which alert on loss lines stay quiet.

@@ -3,10 +3,10 @@ package report
 import (
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
+	"kafsck/report/jsonline"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 type recommendationLine struct {

@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
+	"kafsck/report/jsonline"
 )
 
 // missedLine is the part of a divergence that describes a missed tombstone or marker.

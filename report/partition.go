@@ -3,8 +3,8 @@ package report
 import (
 	"kafsck/diff"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
 	"kafsck/report/diagnosis"
+	"kafsck/report/jsonline"
 )
 
 // The types below are the lines of the JSON output, with their fields in output order. A pointer is null if the value

@@ -1,9 +1,9 @@
 package report
 
 import (
+	"kafsck/broker/groupreset"
 	"kafsck/incident/txns"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 type pipelineLine struct {

@@ -2,9 +2,9 @@ package report
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/formats/recordjson"
+	"kafsck/records/recordjson"
 	"kafsck/report/dumptext"
+	"kafsck/report/jsonline"
 )
 
 // Record writes the line of a record in a file. ValueRedacted replaces keys and values with sizes and hashes, and

@@ -1,6 +1,6 @@
 package report
 
-import "kafsck/internal/answer/verdict"
+import "kafsck/verdict"
 
 // remainsLine is one entry of a verdict's "remains".
 type remainsLine struct {

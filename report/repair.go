@@ -1,9 +1,9 @@
 package report
 
 import (
-	"kafsck/internal/answer/jsonline"
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
+	"kafsck/report/jsonline"
 )
 
 type repairInputLine struct {

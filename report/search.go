@@ -1,8 +1,8 @@
 package report
 
 import (
-	"kafsck/internal/answer/jsonline"
 	"kafsck/report/dumptext"
+	"kafsck/report/jsonline"
 )
 
 // Unsearched is a range of a file in which a search may have missed records.

@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
+	"kafsck/report/jsonline"
 )
 
 // BrokerStart writes what happens to a broker and its metadata log at the next start.

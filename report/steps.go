@@ -1,8 +1,8 @@
 package report
 
 import (
-	"kafsck/internal/base/decision"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/decision"
+	"kafsck/internal/steps"
 )
 
 type stepLine struct {

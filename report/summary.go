@@ -1,12 +1,12 @@
 package report
 
 import (
-	"kafsck/commitment"
-	"kafsck/finding"
-	"kafsck/internal/answer/verdict"
+	"kafsck/format/manifest"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/logdir"
-	"kafsck/manifest"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 type summaryLine struct {

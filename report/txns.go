@@ -3,8 +3,8 @@ package report
 import (
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/jsonline"
 	"kafsck/replica/transactions"
+	"kafsck/report/jsonline"
 )
 
 type lastStableLine struct {

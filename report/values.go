@@ -2,9 +2,9 @@ package report
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
 )
 
 // uuidText returns nil for the zero id.

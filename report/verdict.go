@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/decision"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/decision"
+	"kafsck/internal/steps"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 type verdictLine struct {

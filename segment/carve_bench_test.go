@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/segment"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/segment"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/segment"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/segment"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/segment"
 )
 

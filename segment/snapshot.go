@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"kafsck/batch"
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"kafsck/cli"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/tui"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 	"kafsck/tui/batches"

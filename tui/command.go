@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/releases"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
+	"kafsck/internal/releases"
+	"kafsck/internal/words"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )

@@ -11,9 +11,9 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // maxCopy limits the size of copied text. Terminals reject more (xterm and hterm stop at 100,000 characters of base64),

@@ -3,8 +3,8 @@ package tui
 import (
 	"errors"
 
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
 )
 

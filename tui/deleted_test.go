@@ -3,7 +3,7 @@ package tui
 import (
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestFirstScreenNamesWhatCanStillBeSaved(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 	"kafsck/tui/ui"
 )
 

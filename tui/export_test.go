@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
 	"kafsck/tui/overview"
 	"kafsck/tui/state"

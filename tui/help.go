@@ -4,11 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/tui/logmap"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // filterHelp explains what can be typed after "/".

@@ -5,7 +5,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/tui/recordlist"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // openJSONRecords opens the browser on two records of epoch 7 with 100 fields each, which differ only in the last one.

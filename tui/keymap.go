@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/tui/files"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // seesRow fails unless a row of the screen matches a regular expression.

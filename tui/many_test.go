@@ -6,17 +6,17 @@ import (
 	"runtime"
 	"testing"
 
-	"kafsck/commitment"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/tui/state"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // manySource is an opened case of n partitions without any files: what the root and the

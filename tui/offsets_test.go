@@ -13,13 +13,13 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/tui"
+	"kafsck/verdict/narrate"
 )
 
 // lostOffsets is what one output says about a partition.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lazy"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/tui/ui"
 )
 

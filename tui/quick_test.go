@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/tui/state"
+	"kafsck/verdict/narrate"
 )
 
 // The quick verdict comes first and states its scope. The verification then finds damage in the

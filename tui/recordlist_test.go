@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logs/logseek"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"

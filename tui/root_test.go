@@ -13,9 +13,9 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // list is a small screen for tests of the root: a table and a work on demand.

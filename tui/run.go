@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"kafsck/broker"
-	"kafsck/internal/base/quietterm"
+	"kafsck/internal/quietterm"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )

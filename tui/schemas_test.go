@@ -3,8 +3,8 @@ package tui
 import (
 	"testing"
 
-	"kafsck/internal/formats/registry"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/records/registry"
 	"kafsck/tui/batches"
 )
 

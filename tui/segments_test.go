@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/finding"
-	"kafsck/internal/testing/logtest"
+	"kafsck/incident/finding"
+	"kafsck/internal/logtest"
 	"kafsck/tui/files"
 	"kafsck/tui/ui"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"

@@ -6,7 +6,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/internal/answer/narrate"
+	"kafsck/verdict/narrate"
 )
 
 var errNoShell = errors.New("there is no shell to return to; q quits")

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // The smallest usable screen, in cells.

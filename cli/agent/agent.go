@@ -18,9 +18,9 @@ import (
 	"kafsck/cli/collect"
 	"kafsck/cli/console"
 	"kafsck/cli/remote"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/apply"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"kafsck/cli/input"
-	"kafsck/internal/base/lists"
+	"kafsck/format/serverlog"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // The newest server logs are read up to maxLogBytesRead, and their entries are sent up to MaxLogBytes.

@@ -12,8 +12,8 @@ import (
 	"kafsck/cli/collect"
 	"kafsck/cli/console"
 	"kafsck/cli/remote"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/outfile"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/apply"
 )

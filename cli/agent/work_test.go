@@ -8,8 +8,8 @@ import (
 
 	"kafsck/cli/collect"
 	"kafsck/cli/console"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/archive"
+	"kafsck/internal/fixture"
 )
 
 func TestANodeMayLackAPartitionThatAllAreAskedFor(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/format/bundle"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 )
 

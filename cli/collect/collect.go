@@ -10,10 +10,9 @@ import (
 	"time"
 
 	"kafsck/cli/input"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/format/bundle"
+	"kafsck/format/zookeeper"
+	"kafsck/internal/budget"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -119,7 +118,7 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 			x.removed = append(x.removed, x.findRemoved(d)...)
 		}
 	}
-	x.Detail = cmp.Or(x.Detail, min(max(bundleDetail/int64(len(x.jobs)+1), minDetail), threshold.Of[int64](maxDetail, 1<<10)))
+	x.Detail = cmp.Or(x.Detail, min(max(bundleDetail/int64(len(x.jobs)+1), minDetail), budget.Threshold[int64](maxDetail, 1<<10)))
 	return x
 }
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -7,11 +7,11 @@ import (
 	"runtime/debug"
 
 	"kafsck/cli/console"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/budget"
 	"kafsck/logdir"
+	"kafsck/verdict/keep"
 )
 
 // KeepRequests returns requests for the records of a partition that a start could destroy or hide, and for the hashes

@@ -6,8 +6,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/verdict/keep"
 )
 
 func TestKeepRequests(t *testing.T) {

@@ -3,8 +3,8 @@ package collect
 import (
 	"strings"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/kraft"
+	"kafsck/format/bundle"
+	"kafsck/format/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

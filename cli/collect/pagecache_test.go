@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 type countingFile struct {

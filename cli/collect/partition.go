@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/check"
-	"kafsck/checkpoint"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/internal/logs/keptend"
-	"kafsck/internal/logs/stored"
-	"kafsck/internaltopic"
+	"kafsck/format/bundle"
+	"kafsck/format/checkpoint"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/check"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/copywindow"
+	"kafsck/replica/keptend"
+	"kafsck/replica/stored"
 	"kafsck/segment"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"path"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/keptend"
+	"kafsck/format/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/keptend"
 )
 
 // describePrestartFiles stores what a check needs to say why each file of kafsck prestart stays.

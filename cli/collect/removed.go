@@ -7,7 +7,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/replica"
 )
 

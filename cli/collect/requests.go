@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"kafsck/cli/input"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/textfile"
+	"kafsck/format/bundle"
+	"kafsck/format/textfile"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

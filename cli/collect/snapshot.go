@@ -8,9 +8,9 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
-	"kafsck/internaltopic"
+	"kafsck/format/bundle"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

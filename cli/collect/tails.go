@@ -5,14 +5,14 @@ import (
 	"math"
 	"path"
 
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/answer/supplement"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/verdict/keep"
+	"kafsck/verdict/supplement"
 )
 
 // TailRequests returns requests for all that the verdict, the export and the plan lack of a partition.

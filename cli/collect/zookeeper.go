@@ -6,10 +6,10 @@ import (
 	"io"
 	"path"
 
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/serverprops"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/broker/zkstate"
+	"kafsck/format/bundle"
+	"kafsck/format/serverprops"
+	"kafsck/format/zookeeper"
 	"kafsck/logdir"
 )
 

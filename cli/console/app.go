@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"kafsck/cli/metrics"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/verdict"
 )
 
 // App holds the state of one run of kafsck: its streams, the flags that every command has, and the

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 )
 
 // CanAsk reports whether somebody at a terminal sees the output and can answer.

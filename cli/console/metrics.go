@@ -2,7 +2,7 @@ package console
 
 import (
 	"kafsck/cli/metrics"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // BeginMetrics starts the file of --metrics, which must not lie in one of the inputs.

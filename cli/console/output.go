@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/archive"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/outfile"
+	"kafsck/internal/visible"
 )
 
 // CreateFile begins a file that the user named. It must not exist or lie in one of the inputs.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/term"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // Progress counts the work of one phase. The status line shows the newest phase that has not

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // ScanProgress shows a bar on a terminal. Elsewhere it prints a line every minute, since a disk can take

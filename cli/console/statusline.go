@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 )
 
 const (

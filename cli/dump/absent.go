@@ -8,19 +8,19 @@ import (
 	"slices"
 
 	"kafsck/cli/input"
+	"kafsck/format/serverlog"
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/absence"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
-	"kafsck/serverlog"
+	"kafsck/verdict/absence"
+	"kafsck/verdict/narrate"
 )
 
 // These limit the text: the partitions that get an answer, and the ranges that one answer lists.

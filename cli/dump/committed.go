@@ -5,10 +5,10 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
+	"kafsck/replica/visibility"
 )
 
 // This file has the rules of --committed and of transactionState, for dump, grep and export.

@@ -11,10 +11,9 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/search"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/records/search"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
@@ -116,7 +115,7 @@ type copyOutput struct {
 func (c *copyOutput) File(f *dumptext.DumpFile) { c.file = f }
 
 func (c *copyOutput) Record(r *dumptext.DumpRecord) {
-	*c.hit.Record = records.Record{Record: *r.Record, Frame: r.Frame, Legacy: r.Legacy}
+	*c.hit.Record = segment.Record{Record: *r.Record, Frame: r.Frame, Legacy: r.Legacy}
 	c.hit.Order = min(r.Offset, c.highestOrder)
 	c.hit.In = r
 	c.yield(&c.hit) // The merge reads every copy to its end.
@@ -152,7 +151,7 @@ func (d *Dumper) writeValues(ctx context.Context) {
 	readers := make([]*Dumper, most)
 	for i := range readers {
 		r := &Dumper{App: d.App, Options: d.Options, totals: d.totals, schemas: d.schemas, where: d.where, search: d.search}
-		r.copy = &copyOutput{valueOutput: d.values, hit: valueHit{Record: new(records.Record)}}
+		r.copy = &copyOutput{valueOutput: d.values, hit: valueHit{Record: new(segment.Record)}}
 		r.out = r.copy
 		if d.search != nil {
 			r.reader = d.search.Reader(ctx, most)

@@ -6,11 +6,11 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/logs/logends"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // maxCounterMs is the highest timestamp that counts as a small number, such as tests write, and not as a time.
@@ -48,7 +48,7 @@ func (r *TimeRange) FindDay(ctx context.Context, a *console.App, paths []string,
 
 // periodOf returns the times of the first and of the newest batch of a log, or zeros.
 func periodOf(ctx context.Context, p *logdir.Partition) (firstMs, lastMs int64) {
-	log := logends.Read(ctx, p)
+	log := replica.ReadEnds(ctx, p)
 	if log == nil {
 		return 0, 0
 	}

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"kafsck/cli/input"
+	"kafsck/format/bundle"
 	"kafsck/incident"
-	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

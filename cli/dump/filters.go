@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
-	"kafsck/query"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
+	"kafsck/records/query"
 )
 
 // This file applies the filters to files that were named by themselves.

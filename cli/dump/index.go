@@ -3,12 +3,12 @@ package dump
 import (
 	"context"
 
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/indexrows"
-	"kafsck/query"
+	"kafsck/internal/exit"
+	"kafsck/internal/rofs"
+	"kafsck/records/query"
 	"kafsck/report/dumptext"
+	"kafsck/segment/indexrows"
+	"kafsck/verdict"
 )
 
 // indexDump prints one index file or producer snapshot.

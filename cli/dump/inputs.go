@@ -9,12 +9,12 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
+	"kafsck/format/archive"
 	"kafsck/incident"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/search"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/records/search"
 )
 
 // Inputs finds the files that the arguments of dump or grep stand for. They can be read until Close is called.

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/keyform"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/readable"
 )
 
 // maxKeyNotes is the number of keys that get a note of each kind.
@@ -25,7 +25,7 @@ func newKeySet(typed []string) *keySet {
 	k := &keySet{typed: typed, isShown: map[string]bool{}}
 	for _, text := range typed {
 		k.isShown[text] = false
-		for _, form := range keyform.Of(text) {
+		for _, form := range readable.KeyForms(text) {
 			if !form.IsDoubtful {
 				k.isShown[form.Key] = false
 			}
@@ -54,8 +54,8 @@ func (w *RecordFilter) ReportKeys(a *console.App) {
 	var matched, unsearched []string
 	for _, text := range k.typed {
 		flag := "--key " + visible.Word(text)
-		forms := keyform.Of(text)
-		isFound := k.isShown[text] || slices.ContainsFunc(forms, func(f keyform.Form) bool { return k.isShown[f.Key] })
+		forms := readable.KeyForms(text)
+		isFound := k.isShown[text] || slices.ContainsFunc(forms, func(f readable.KeyForm) bool { return k.isShown[f.Key] })
 		for _, f := range forms {
 			switch {
 			case f.IsDoubtful && !isFound:

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/answer/dumprecord"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/records/dumprecord"
 )
 
 // Kind is a kind of file that dump decodes, and the value of --as.

@@ -3,9 +3,9 @@ package dump
 import (
 	"testing"
 
-	"kafsck/internal/logs/indexrows"
 	"kafsck/logdir"
 	"kafsck/segment"
+	"kafsck/segment/indexrows"
 )
 
 func TestKindAndBaseOffsetOfFileNames(t *testing.T) {

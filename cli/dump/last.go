@@ -4,8 +4,8 @@ import (
 	"context"
 	"math"
 
-	"kafsck/internal/logs/logseek"
-	"kafsck/internal/search"
+	"kafsck/logdir/logseek"
+	"kafsck/records/search"
 	"kafsck/segment"
 )
 

@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/logseek"
-	"kafsck/internal/search"
+	"kafsck/internal/exit"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
+	"kafsck/records/search"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
 )

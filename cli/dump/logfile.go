@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/cli/input"
-	"kafsck/internal/search"
 	"kafsck/logdir"
+	"kafsck/records/search"
 	"kafsck/replica"
 	"kafsck/report/dumptext"
 )

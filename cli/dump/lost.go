@@ -6,12 +6,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/export"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/search"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/records/export"
+	"kafsck/records/search"
 	"kafsck/segment"
 )
 
@@ -56,7 +55,7 @@ func (l LostRecords) Add(r *export.Record) {
 	p.batches[id] = including(p.batches[id], r.Offset)
 }
 
-func (l LostRecords) has(partition string, r *records.Record) bool {
+func (l LostRecords) has(partition string, r *segment.Record) bool {
 	offsets := l[partition].batches[idOfBatch(r.Frame)]
 	return offsets.Given && offsets.Contains(r.Offset) && r.Frame.Damage == nil
 }
@@ -111,7 +110,7 @@ func (owners lostOwners) restrict(f *LogFile) {
 	}
 	isLost := f.Accepts
 	run := fileRun{f.Dir, f.Content.Suffix}
-	f.Accepts = func(r *records.Record) bool {
+	f.Accepts = func(r *segment.Record) bool {
 		if !isLost(r) {
 			return false
 		}

@@ -8,12 +8,12 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/visibility"
+	"kafsck/segment"
 )
 
 // Marker finds out why consumers would not get a record. It reads nothing before the first record, and then only the cluster
@@ -57,17 +57,17 @@ func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 
 // Serve lets a search of a file ask what became of a transaction there.
 func (m *Marker) Serve(ctx context.Context, file *LogFile) {
-	file.TransactionOf = func(r *records.Record) visibility.TransactionState { return m.FactsOf(ctx, r, file).Transaction }
+	file.TransactionOf = func(r *segment.Record) visibility.TransactionState { return m.FactsOf(ctx, r, file).Transaction }
 	switch o := m.inputs.Options; {
 	case o.Lost: // the export has applied --committed
-		file.Accepts = func(r *records.Record) bool { return o.LostRecords.has(file.At.Partition, r) }
+		file.Accepts = func(r *segment.Record) bool { return o.LostRecords.has(file.At.Partition, r) }
 	case o.Committed:
-		file.Accepts = func(r *records.Record) bool { return m.isCommitted(ctx, r, file) }
+		file.Accepts = func(r *segment.Record) bool { return m.isCommitted(ctx, r, file) }
 	}
 }
 
 // isCommitted reports whether a read_committed consumer would get a record from the replica that has a file.
-func (m *Marker) isCommitted(ctx context.Context, r *records.Record, file *LogFile) bool {
+func (m *Marker) isCommitted(ctx context.Context, r *segment.Record, file *LogFile) bool {
 	if r.Legacy == nil && r.Frame.Batch.Attributes.Control() {
 		return false
 	}
@@ -96,7 +96,7 @@ func (m *Marker) Close() { m.begin(input.PartitionID{}) }
 
 // FactsOf returns the facts for a record that some files have. A follower may lack the marker of a transaction, so the
 // leader's copy counts if it is among them.
-func (m *Marker) FactsOf(ctx context.Context, r *records.Record, files ...*LogFile) visibility.Facts {
+func (m *Marker) FactsOf(ctx context.Context, r *segment.Record, files ...*LogFile) visibility.Facts {
 	facts := visibility.WithoutLog(r)
 	if files[0].isOfMetadata() {
 		return facts

@@ -7,12 +7,12 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/logs/visibility"
+	"kafsck/format/archive"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/visibility"
+	"kafsck/segment"
 )
 
 // This file finds the log of a file that was named by itself. That is the log of its partition directory if a broker would
@@ -102,7 +102,7 @@ func FindAround(ctx context.Context, a *console.App, log *replica.Log, brokers i
 func (x *Around) Stable(ctx context.Context) Stable { return x.marker.holderOf(ctx, x.file).stable }
 
 // StateOf returns the outcome of a record's transaction in the directory's log.
-func (x *Around) StateOf(ctx context.Context, r *records.Record) visibility.TransactionState {
+func (x *Around) StateOf(ctx context.Context, r *segment.Record) visibility.TransactionState {
 	return x.marker.FactsOf(ctx, r, x.file).Transaction
 }
 

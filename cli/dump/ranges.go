@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/indexrows"
-	"kafsck/internal/search"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/search"
 	"kafsck/segment"
+	"kafsck/segment/indexrows"
 )
 
 // bounds is a range that includes both ends. The zero value contains every number.

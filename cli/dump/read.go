@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/format/checkpoint"
+	"kafsck/format/zookeeper"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
-	"kafsck/query"
+	"kafsck/records/query"
 	"kafsck/segment"
 )
 

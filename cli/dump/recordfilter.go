@@ -4,14 +4,13 @@ import (
 	"context"
 
 	"kafsck/batch"
-	"kafsck/export"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/logs/visibility"
-	"kafsck/internal/search"
-	"kafsck/query"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/records/export"
+	"kafsck/records/query"
+	"kafsck/records/search"
 	"kafsck/replica/block"
+	"kafsck/replica/visibility"
 	"kafsck/segment"
 )
 
@@ -22,10 +21,10 @@ type RecordFilter = whereFilter
 type exportedRecords struct {
 	matcher *search.Matcher
 	log     search.Log
-	record  records.Record
+	record  segment.Record
 	state   visibility.TransactionState
 	// transactionOf returns state.
-	transactionOf func(*records.Record) visibility.TransactionState
+	transactionOf func(*segment.Record) visibility.TransactionState
 }
 
 // NewRecordFilter compiles --where and --key, or returns nil without them. values is how keys and values are printed.
@@ -38,7 +37,7 @@ func NewRecordFilter(s Selectors, values ValueFormat) (*RecordFilter, error) {
 		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.Lacks(query.Record)).Hint("kafsck export --help-all lists all fields, with examples")
 	}
 	f.exported.matcher = f.search.Matcher()
-	f.exported.transactionOf = func(*records.Record) visibility.TransactionState { return f.exported.state }
+	f.exported.transactionOf = func(*segment.Record) visibility.TransactionState { return f.exported.state }
 	return f, nil
 }
 
@@ -50,7 +49,7 @@ func (w *RecordFilter) Keeps(r *export.Record) bool {
 	x := &w.exported
 	x.log = w.logOfExport(r.Place, r.File)
 	x.state = r.State
-	x.record = records.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame, Legacy: r.Origin.Legacy}
+	x.record = segment.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame, Legacy: r.Origin.Legacy}
 	return x.matcher.Record(&x.log, &x.record, &w.doubts)
 }
 

@@ -8,10 +8,9 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/dumprecord"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/search"
+	"kafsck/internal/exit"
+	"kafsck/records/dumprecord"
+	"kafsck/records/search"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
 )
@@ -22,7 +21,7 @@ func (l *logDump) records(ctx context.Context, p *search.Part) {
 		l.matches(ctx, p)
 		return
 	}
-	for r, err := range records.Of(p.Frame, l.decompressor) {
+	for r, err := range segment.StoredRecords(p.Frame, l.decompressor) {
 		if err != nil {
 			l.undecoded(err)
 			return
@@ -78,7 +77,7 @@ func (l *logDump) countUnjudged(f *segment.Frame) {
 	if !log.CannotJudge(header) || !l.Positions.Overlaps(f.Pos, f.End()-1) {
 		return
 	}
-	for r, err := range records.Of(f, l.decompressor) {
+	for r, err := range segment.StoredRecords(f, l.decompressor) {
 		if err == nil {
 			log.CountUnjudged(r, &l.caveats)
 		}
@@ -86,7 +85,7 @@ func (l *logDump) countUnjudged(f *segment.Frame) {
 }
 
 // record prints and counts a record.
-func (l *logDump) record(ctx context.Context, r *records.Record) {
+func (l *logDump) record(ctx context.Context, r *segment.Record) {
 	rec := &l.decoded
 	*rec = l.file.Decode(r, false, l.IsForPeople(l.App))
 	if !l.App.JSON { // each field of dump's JSON is a name in --where, which does not know all these facts

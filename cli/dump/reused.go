@@ -4,13 +4,13 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident"
-	"kafsck/internal/answer/absence"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/dumptext"
+	"kafsck/verdict/absence"
+	"kafsck/verdict/narrate"
 )
 
 // mayHaveLost reports whether a partition was ever without a leader or elected one uncleanly, or whether only other copies

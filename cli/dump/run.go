@@ -9,13 +9,13 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
-	"kafsck/internal/search"
+	"kafsck/format/serverlog"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
+	"kafsck/records/search"
 	"kafsck/report"
 	"kafsck/report/dumptext"
-	"kafsck/serverlog"
 )
 
 // Options are the flags of kafsck dump.

@@ -7,13 +7,13 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/export"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/registry"
-	"kafsck/internal/search"
-	"kafsck/query"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
+	"kafsck/records/export"
+	"kafsck/records/query"
+	"kafsck/records/registry"
+	"kafsck/records/search"
 	"kafsck/report/dumptext"
 )
 

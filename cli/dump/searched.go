@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/search"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
+	"kafsck/records/search"
 )
 
 // Selectors choose records in the same way for dump, grep and export.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/logs/ownlog"
+	"kafsck/logdir"
+	"kafsck/logdir/ownlog"
 	"kafsck/report/dumptext"
 )
 
@@ -16,7 +16,7 @@ func (o *Options) recognise(t *target) Kind {
 		return kindNone
 	}
 	topic := ownlog.TopicOf(t.file)
-	if topic == metalog.Topic {
+	if topic == logdir.MetadataTopic {
 		return kindMetadata
 	}
 	return decoderOf(topic)

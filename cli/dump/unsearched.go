@@ -2,8 +2,8 @@ package dump
 
 import (
 	"kafsck/cli/console"
-	"kafsck/internal/base/words"
-	"kafsck/internal/search"
+	"kafsck/internal/words"
+	"kafsck/records/search"
 	"kafsck/report"
 	"kafsck/report/dumptext"
 )

@@ -8,13 +8,13 @@ import (
 	"unicode"
 
 	"kafsck/cli/console"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
+	"kafsck/verdict"
 )
 
 // omitsValuesOf reports whether --format value leaves out a log of Kafka's own that nobody asked for. Nothing in that

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/indexrows"
-	"kafsck/internal/search"
-	"kafsck/query"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/query"
+	"kafsck/records/search"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
+	"kafsck/segment/indexrows"
 )
 
 // whereFilter applies --where and --key to each line before it is shown or counted. A nil filter matches everything.

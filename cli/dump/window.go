@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/search"
+	"kafsck/records/search"
 )
 
 // RecordCount is the value of --first or --last. It is 0 without the flag.

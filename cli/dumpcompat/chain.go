@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/framing"
 	"kafsck/segment"
+	"kafsck/segment/framing"
 )
 
 // batchReader reads the batches of a log as far as Kafka does, through a large buffer.

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 
 	"kafsck/batch"
-	"kafsck/checkpoint"
-	"kafsck/internal/files/rofs"
-	"kafsck/internaltopic"
+	"kafsck/format/checkpoint"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/framing"
+	"kafsck/internal/rofs"
 	"kafsck/segment"
+	"kafsck/segment/framing"
 )
 
 // indexDump is the state of an .index or .timeindex that is checked against its log.

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/framing"
+	"kafsck/internal/rofs"
+	"kafsck/internal/visible"
 	"kafsck/segment"
+	"kafsck/segment/framing"
 )
 
 // logDump is the state of one .log or .checkpoint.

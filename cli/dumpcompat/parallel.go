@@ -6,8 +6,8 @@ import (
 	"runtime"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/framing"
 	"kafsck/report/dumptext"
+	"kafsck/segment/framing"
 )
 
 // pipeline formats records on all cores. Batches are gathered into chunks, workers format each chunk

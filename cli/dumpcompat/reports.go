@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/formats/javatext"
+	"kafsck/format/javatext"
 )
 
 // reportSet holds the reports of one kind that kafka-dump-log prints at the end of its run, grouped

@@ -12,11 +12,11 @@ import (
 
 	"kafsck/broker"
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/rofs"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/exit"
+	"kafsck/internal/rofs"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/dumptext"
 	"kafsck/segment"
 )

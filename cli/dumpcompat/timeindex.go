@@ -6,8 +6,8 @@ import (
 	"io"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/framing"
 	"kafsck/segment"
+	"kafsck/segment/framing"
 )
 
 // timeIndexDump is the state of a .timeindex.

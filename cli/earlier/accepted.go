@@ -6,7 +6,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/incident/model"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // CheckAcceptedTopics refuses an --accept-loss that matches no topic of any evidence.

@@ -8,9 +8,9 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
+	"kafsck/verdict"
+	"kafsck/verdict/closing"
 )
 
 // Check runs the closing check on the evidence that Paths has returned, and puts its result into x. The losses of that

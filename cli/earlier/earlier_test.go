@@ -12,12 +12,12 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/topics"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
+	"kafsck/verdict"
 )
 
 func TestMain(m *testing.M) { os.Exit(fixture.Main(m)) }

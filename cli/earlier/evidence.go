@@ -12,11 +12,11 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/incident"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/knownfile"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 // Evidence is the earlier evidence of one run. The caller sets the exported fields.

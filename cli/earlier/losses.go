@@ -5,11 +5,11 @@ import (
 	"iter"
 
 	"kafsck/cli/folder"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/formats/knownfile"
 	"kafsck/report"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // lossLog takes the losses of each evidence of an incident in turn.

@@ -3,7 +3,7 @@ package explain
 import (
 	"strings"
 
-	"kafsck/internal/answer/verdict"
+	"kafsck/verdict"
 )
 
 // startHeadlines takes the headlines of predict start from the table that prints them.

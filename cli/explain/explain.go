@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/check"
-	"kafsck/internal/base/lists"
+	"kafsck/incident/check"
+	"kafsck/internal/lists"
 )
 
 // group is the codes that can appear in one place of the output.

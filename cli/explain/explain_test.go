@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/check"
-	"kafsck/finding"
-	"kafsck/internal/answer/verdict"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 // longEntries are the families of codes that package check explains.

@@ -1,10 +1,10 @@
 package explain
 
 import (
-	"kafsck/check"
-	"kafsck/finding"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/words"
+	"kafsck/verdict/narrate"
 )
 
 // Message is what one of Kafka's messages means.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // ServerLogs is the answer from server logs alone.

@@ -1,6 +1,6 @@
 package explain
 
-import "kafsck/internal/answer/narrate"
+import "kafsck/verdict/narrate"
 
 // Meanings shows the meanings of one code, each below the place where it is used.
 func Meanings(terms []Term) (b narrate.Blocks) {

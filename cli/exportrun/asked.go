@@ -2,9 +2,9 @@ package exportrun
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 	"kafsck/report/inventory"
+	"kafsck/verdict"
 )
 
 // This file has what differs if the running cluster stands for the leader's log. kafsck-restore compares the batches then.

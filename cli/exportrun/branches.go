@@ -5,11 +5,11 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/export"
 	"kafsck/incident/model"
-	"kafsck/internal/logs/visibility"
+	"kafsck/records/export"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
+	"kafsck/replica/visibility"
 )
 
 // branchSources returns the records of a deleted topic that c lacks because of an unclean election. No other export

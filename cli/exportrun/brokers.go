@@ -3,10 +3,10 @@ package exportrun
 import (
 	"slices"
 
-	"kafsck/export"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/lists"
+	"kafsck/records/export"
 )
 
 // preferBrokers takes the records from a broker that --broker selects. They lie before the divergence, so a replica

@@ -3,9 +3,9 @@ package exportrun
 import (
 	"slices"
 
-	"kafsck/export"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/files/bundle"
+	"kafsck/records/export"
 )
 
 const bundleHint = "for many partitions, run kafsck collect --tails, as the steps say, before the brokers start. " +

@@ -5,11 +5,11 @@ import (
 
 	"kafsck/diff"
 	"kafsck/epoch"
-	"kafsck/export"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/spans"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/replica"
 )
 

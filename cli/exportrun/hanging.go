@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
-	"kafsck/export"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/records/export"
 	"kafsck/repair/plan"
+	"kafsck/verdict/runbook"
 )
 
 // judgeTransactions judges the open transactions of a partition, and describes those that are known to be committed.

@@ -2,8 +2,8 @@ package exportrun
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 	"kafsck/report"
 )
 

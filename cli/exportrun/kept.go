@@ -3,15 +3,15 @@ package exportrun
 import (
 	"context"
 
-	"kafsck/commitment"
-	"kafsck/export"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/verdict/closing"
+	"kafsck/verdict/keep"
+	"kafsck/verdict/runbook"
 )
 
 // isFromEarlier reports whether the inputs are a folder's evidence from before the start. The closing check has then

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/export"
 	"kafsck/incident"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
+	"kafsck/records/export"
 	"kafsck/replica"
 )
 

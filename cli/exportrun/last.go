@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/export"
-	"kafsck/internal/search"
+	"kafsck/records/export"
+	"kafsck/records/search"
 	"kafsck/replica"
 	"kafsck/replica/block"
 	"kafsck/report/inventory"

@@ -3,11 +3,11 @@ package exportrun
 import (
 	"slices"
 
-	"kafsck/export"
+	"kafsck/format/internaltopic"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/logs/visibility"
-	"kafsck/internaltopic"
+	"kafsck/records/export"
+	"kafsck/replica/visibility"
 )
 
 // deletionSigns are those of one partition, in each evidence that an export reads.

@@ -3,13 +3,13 @@ package exportrun
 import (
 	"slices"
 
-	"kafsck/commitment"
-	"kafsck/export"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/replica"
 	"kafsck/report/inventory"
 )

@@ -4,12 +4,12 @@ import (
 	"context"
 
 	"kafsck/cli/input"
-	"kafsck/commitment"
-	"kafsck/export"
+	"kafsck/format/bundle"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 )
 
 // missingSources returns the ranges of the first evidence in which the closing check has missed records of a partition.

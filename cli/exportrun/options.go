@@ -9,12 +9,12 @@ import (
 
 	"kafsck/cli/dump"
 	"kafsck/cli/input"
-	"kafsck/commitment"
-	"kafsck/export"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
+	"kafsck/incident/commitment"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/records/export"
 )
 
 // batchSizeFlag is --max-batch-size, in bytes; 0 is the default.

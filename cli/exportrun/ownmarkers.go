@@ -4,13 +4,13 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/export"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
+	"kafsck/replica/visibility"
 )
 
 // ownMarkers gives the lost records of one copy the outcome of their own marker, which may be in another copy.

@@ -9,21 +9,21 @@ import (
 	"slices"
 
 	"kafsck/cli/dump"
-	"kafsck/commitment"
-	"kafsck/export"
+	"kafsck/format/bundle"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/records/export"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/visibility"
 	"kafsck/report"
 	"kafsck/report/inventory"
+	"kafsck/verdict"
 )
 
 // partition exports one partition, or reports why it is left out. A returned error ends the entire

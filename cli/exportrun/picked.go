@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"sort"
 
-	"kafsck/export"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
+	"kafsck/records/export"
 	"kafsck/report/inventory"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/answer/runbook"
+	"kafsck/broker/groupreset"
+	"kafsck/verdict/runbook"
 )
 
 // findPipelines describes, for kafsck-restore, the pipelines that read or write the exported topics.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/export"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/spans"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/replica"
 	"kafsck/report/inventory"
 )

@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"testing"
 
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 	"kafsck/report/page"
+	"kafsck/verdict/nodes"
 )
 
 // A shorter or missing file in a copy is not the cleaner's work, so trying again would not help there.

@@ -4,16 +4,16 @@ import (
 	"context"
 
 	"kafsck/cli/dump"
-	"kafsck/export"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/readable"
-	"kafsck/internal/formats/registry"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/export"
+	"kafsck/records/readable"
+	"kafsck/records/registry"
+	"kafsck/replica/visibility"
 	"kafsck/report/document"
 	"kafsck/report/dumptext"
+	"kafsck/verdict"
 )
 
 // SampleLost returns up to limit of the lost records of a partition that some copy still has. It

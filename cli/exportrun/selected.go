@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"kafsck/cli/dump"
-	"kafsck/export"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/logs/visibility"
+	"kafsck/records/export"
+	"kafsck/replica/visibility"
 	"kafsck/report/inventory"
+	"kafsck/segment"
 )
 
 // The ranges, --where, --key and --committed are those of dump and grep. Only the walk is export's own, because it reads other
@@ -32,7 +32,7 @@ func (x *Exporter) selected(ctx context.Context, all iter.Seq2[*export.Record, e
 func (x *Exporter) keepsOfLog(ctx context.Context, r *export.Record) bool {
 	switch isUnended := r.State == visibility.Open || r.State == visibility.Unknown; {
 	case isUnended && x.around != nil:
-		r.State = x.around.StateOf(ctx, &records.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame})
+		r.State = x.around.StateOf(ctx, &segment.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame})
 	case isUnended && x.isLoose:
 		r.State = dump.StateInLooseLog(r.State)
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 
-	"kafsck/export"
+	"kafsck/records/export"
 )
 
 // filter reports whether a record of a source is wanted. A nil filter wants all records.

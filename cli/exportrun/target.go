@@ -9,10 +9,10 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/export"
 	"kafsck/incident/model"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
+	"kafsck/records/export"
 	"kafsck/report"
 	"kafsck/report/inventory"
 )

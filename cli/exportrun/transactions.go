@@ -5,12 +5,12 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
-	"kafsck/export"
+	"kafsck/format/bundle"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/words"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/replica/transactions"
 )
 

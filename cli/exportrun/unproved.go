@@ -5,18 +5,18 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/commitment"
-	"kafsck/export"
+	"kafsck/format/bundle"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/records/export"
 	"kafsck/replica"
+	"kafsck/replica/visibility"
 	"kafsck/report/inventory"
+	"kafsck/verdict"
+	"kafsck/verdict/keep"
 )
 
 // gradeUnproved is the value of --grade for the records that consumers do not get, although no file proves that they were

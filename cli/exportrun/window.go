@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"kafsck/cli/dump"
-	"kafsck/export"
+	"kafsck/records/export"
 )
 
 // setWindow prepares the next call of write for lost records. With --last, it counts the wanted records of the sources.

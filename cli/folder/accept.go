@@ -11,10 +11,10 @@ import (
 	"kafsck/cli/statement"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
+	"kafsck/verdict"
+	"kafsck/verdict/closing"
+	"kafsck/verdict/keep"
 )
 
 // Scope limits an --accept-loss to the records that were in danger or missing when it was given.

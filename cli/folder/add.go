@@ -11,12 +11,12 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
+	"kafsck/format/archive"
 	"kafsck/incident"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
+	"kafsck/verdict/nodes"
 )
 
 // Add adds inputs to a folder, which it creates if needed, and enters it.

@@ -2,7 +2,7 @@ package folder
 
 import (
 	"kafsck/incident"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"kafsck/cli/repairrun"
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/verdict"
+	"kafsck/verdict/keep"
+	"kafsck/verdict/nodes"
 )
 
 // lacksKeptRecords reports whether the directories outside the folder have lost records that it has kept, and no step

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/cli/statement"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // UnusedEvidence returns the note for server logs or acknowledgements that come after the closing, or "".

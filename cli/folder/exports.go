@@ -11,9 +11,9 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
+	"kafsck/format/incidentdir"
 	"kafsck/incident/model"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/internal/exit"
 	"kafsck/segment"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/answer/runbook"
+	"kafsck/verdict/runbook"
 )
 
 // exportText is a complete export whose middle lies outside its fingerprint.

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
 )
 
 // endBytes is how much of each end of a file its checksum covers. A bundle ends with the SHA-256 of all its bytes, so

@@ -24,10 +24,10 @@ import (
 	"time"
 
 	"kafsck/cli/console"
+	"kafsck/format/incidentdir"
+	"kafsck/format/textfile"
 	"kafsck/incident/model"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/outfile"
-	"kafsck/internal/files/textfile"
+	"kafsck/internal/outfile"
 )
 
 const (

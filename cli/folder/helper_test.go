@@ -11,12 +11,12 @@ import (
 	"kafsck/cli/collect"
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/verdict"
 )
 
 func TestMain(m *testing.M) { os.Exit(fixture.Main(m)) }

@@ -8,9 +8,9 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/attempts"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/format/incidentdir"
+	"kafsck/verdict/attempts"
+	"kafsck/verdict/runbook"
 )
 
 // place is where a file stands in the history of an incident.

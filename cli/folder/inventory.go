@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/outfile"
 )
 
 // inventory is what a round had when it was read. A round that gains files gets another one, and the newest counts.

@@ -8,10 +8,10 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
+	"kafsck/verdict"
+	"kafsck/verdict/keep"
 )
 
 // Keeper gathers, while the verdict runs with --keep, the records that have to be copied into the folder.

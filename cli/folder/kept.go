@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"kafsck/cli/console"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
+	"kafsck/verdict"
 )
 
 // keptList is the content of rangesFile.

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"sync"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/bundle"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/outfile"
 )
 
 // remembered is a stored result. Checksum covers its key and Content, so that a damaged one is not believed.

@@ -3,8 +3,8 @@ package folder
 import (
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident"
-	"kafsck/kraft"
 )
 
 // Moment is where the cluster metadata of some inputs end.

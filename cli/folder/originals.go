@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"kafsck/cli/statement"
+	"kafsck/format/bundle"
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -7,15 +7,15 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/check"
 	"kafsck/cli/input"
 	"kafsck/cli/repairrun"
-	"kafsck/finding"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/format/incidentdir"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
+	"kafsck/verdict/runbook"
 )
 
 // readPlans reads the plans. The newest one is pending if the inputs do not show its changes.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/answer/runbook"
 	"kafsck/repair/plan"
+	"kafsck/verdict/runbook"
 )
 
 func TestAPlanWithoutWorkHoldsUntilABrokerStartsByTheClustersClock(t *testing.T) {

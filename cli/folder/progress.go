@@ -7,9 +7,9 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/incident"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/records/receipt"
+	"kafsck/verdict/runbook"
 )
 
 // Progress reads how far the operator has come from the exports, plans and receipts, and holds them against the inputs.

@@ -1,8 +1,8 @@
 package folder
 
 import (
+	"kafsck/format/kraft"
 	"kafsck/incident"
-	"kafsck/kraft"
 	"kafsck/repair/plan"
 )
 

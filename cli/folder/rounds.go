@@ -9,11 +9,11 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/bundle"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/lists"
+	"kafsck/internal/outfile"
+	"kafsck/verdict"
 )
 
 const (

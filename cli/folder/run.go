@@ -3,12 +3,12 @@ package folder
 import (
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/internal/exit"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/verdict/nodes"
 )
 
 // Command is what a command line asks of a folder.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/zkstate"
+	"kafsck/format/incidentdir"
 )
 
 // settingsOf returns the settings of all topics and brokers, or nil if there is no state. A deleted topic has its last

@@ -8,12 +8,12 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/outfile"
+	"kafsck/verdict/nodes"
 )
 
 const statementsFile = "flags.json"

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/keep"
 	"kafsck/replica"
+	"kafsck/verdict/closing"
+	"kafsck/verdict/keep"
 )
 
 func TestTheLastAnswerWins(t *testing.T) {

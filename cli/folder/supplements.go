@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/files/incidentdir"
+	"kafsck/format/incidentdir"
 )
 
 // supplements returns the largest number of bundles that collect --tails has added for one node.

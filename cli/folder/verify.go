@@ -8,12 +8,11 @@ import (
 	"strings"
 
 	"kafsck/cli/repairrun"
+	"kafsck/format/archive"
+	"kafsck/format/incidentdir"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/internal/exit"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )
@@ -232,7 +231,7 @@ func (f *Folder) followsPlan(r *Round) bool {
 }
 
 func changesMetadata(p *plan.Plan) bool {
-	return p.ReplacesMetadata() || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return strings.HasPrefix(a.Partition, metalog.Topic) })
+	return p.ReplacesMetadata() || slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return strings.HasPrefix(a.Partition, logdir.MetadataTopic) })
 }
 
 // RefusePlainRead returns an error if inputs are the folder of an incident that cannot be used as one. Its rounds would

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 const segmentOf1 = "/broker-1/" + partition + "/00000000000000000000.log"

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/search"
+	"kafsck/internal/lists"
+	"kafsck/records/search"
 )
 
 // copyEnd is the last matches of one copy.

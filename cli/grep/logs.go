@@ -8,8 +8,8 @@ import (
 
 	"kafsck/cli/dump"
 	"kafsck/incident/model"
-	"kafsck/internal/search"
 	"kafsck/logdir"
+	"kafsck/records/search"
 )
 
 // log is a partition, or a file whose offsets are not those of a partition.

@@ -8,9 +8,9 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/pattern"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/words"
+	"kafsck/records/pattern"
 	"kafsck/report/dumptext"
 )
 

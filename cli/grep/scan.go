@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/cli/dump"
-	"kafsck/internal/search"
 	"kafsck/logdir"
+	"kafsck/records/search"
 	"kafsck/segment"
 )
 

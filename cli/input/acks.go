@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/commitment"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/files/textfile"
+	"kafsck/format/textfile"
+	"kafsck/incident/commitment"
+	"kafsck/internal/exit"
+	"kafsck/internal/lazy"
 )
 
 // acksName matches the names of files in a folder that must be acks files. A file with another name

@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 // needFiles lists the verbs that need the real files, because a bundle does not hold enough for them.

@@ -6,11 +6,11 @@ import (
 	"io/fs"
 	"strings"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/overlap"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/internal/budget"
+	"kafsck/internal/overlap"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

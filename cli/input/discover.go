@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/formats/wire"
+	"kafsck/format/archive"
+	"kafsck/internal/exit"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

@@ -11,10 +11,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"kafsck/check"
 	"kafsck/cli/place"
 	"kafsck/incident"
-	"kafsck/internal/base/parse"
+	"kafsck/incident/check"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 )
 

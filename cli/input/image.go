@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/exit"
+	"kafsck/internal/lazy"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

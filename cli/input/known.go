@@ -2,9 +2,9 @@ package input
 
 import (
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/formats/knownfile"
+	"kafsck/format/incidentdir"
+	"kafsck/incident/knownfile"
+	"kafsck/internal/exit"
 	"kafsck/segment"
 )
 

@@ -4,9 +4,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

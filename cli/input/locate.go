@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
 	"kafsck/logdir"
 )
 

@@ -5,12 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/cli/console"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/properties"
-	"kafsck/internal/formats/serverprops"
+	"kafsck/format/properties"
+	"kafsck/format/serverprops"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/check"
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/textfile"
+	"kafsck/format/serverlog"
+	"kafsck/format/textfile"
+	"kafsck/incident/check"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // IsPipe reports whether a name stands for standard input or for the output of a command, which can be read only once.

@@ -8,9 +8,8 @@ import (
 	"sync"
 
 	"kafsck/incident/model"
-	"kafsck/internal/files/lostfound"
-	"kafsck/internal/logs/unnamed"
 	"kafsck/logdir"
+	"kafsck/replica/unnamed"
 )
 
 // LostFound returns the function that looks into the lost+found folders of the inputs. It reads them again only if it is
@@ -52,7 +51,7 @@ func placesOf(c *logdir.Case, clusters []*model.Cluster, short map[string][]stri
 		for _, d := range cl.LogDirs() {
 			info, err := os.Stat(d.HostPath)
 			isOnDisk := d.Collected == nil && err == nil && info.IsDir()
-			isLoose := d.Bare && (d.Partial || filepath.Base(d.HostPath) == lostfound.Name)
+			isLoose := d.Bare && (d.Partial || filepath.Base(d.HostPath) == logdir.LostFoundName)
 			if isOnDisk && !isLoose {
 				places = append(places, unnamed.Place{Dir: d, Path: d.HostPath, State: cl.State, Short: short[cl.BrokerRefs[d.Broker].Name], HasLoss: hasLoss})
 			}
@@ -79,7 +78,7 @@ func emptyPlaces(paths []string) (places []unnamed.Place) {
 // HasFiles reports whether a path is anything but an empty folder or a new file system.
 func HasFiles(path string) bool {
 	entries, err := os.ReadDir(path)
-	return err != nil || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != lostfound.Name && e.Name() != ".lock" })
+	return err != nil || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != logdir.LostFoundName && e.Name() != ".lock" })
 }
 
 // asTyped shortens the paths that lie below a PATH to the form in which the user has typed that.

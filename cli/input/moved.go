@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/keptend"
+	"kafsck/format/bundle"
 	"kafsck/logdir"
 	"kafsck/repair/apply"
+	"kafsck/replica/keptend"
 )
 
 // AddMovedLogs makes evidence of the logs that kafsck repair has moved aside. They are read like kept ends.

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/place"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

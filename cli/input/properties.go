@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/cli/console"
+	"kafsck/format/serverprops"
 	"kafsck/incident"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/formats/serverprops"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 )
 
 // maxProperties limits the size of a server.properties file. Real ones are a few kilobytes.

@@ -3,7 +3,7 @@ package input
 import (
 	"bytes"
 
-	"kafsck/export"
+	"kafsck/records/export"
 )
 
 // ExportRecorder watches an export being written, and gives what ReadSaved would. That saves reading the file back, which

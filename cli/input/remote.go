@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/check"
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/check"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
 )
 

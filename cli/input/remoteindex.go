@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/check"
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/format/checkpoint"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/check"
+	"kafsck/internal/lists"
 	"kafsck/segment"
 )
 

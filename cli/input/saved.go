@@ -15,14 +15,14 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/export"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/answer/keep"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/files/textfile"
-	"kafsck/internal/formats/receipt"
+	"kafsck/broker/groupreset"
+	"kafsck/format/textfile"
+	"kafsck/internal/parse"
+	"kafsck/internal/steps"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
+	"kafsck/verdict"
+	"kafsck/verdict/keep"
 )
 
 // CauseMissing is the cause that an export gives for the records which the closing check has missed.

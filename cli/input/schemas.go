@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/records/registry"
 )
 
 const maxSchemaFile = 256 << 20

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lazy"
-	"kafsck/serverlog"
+	"kafsck/format/serverlog"
+	"kafsck/internal/exit"
+	"kafsck/internal/lazy"
 )
 
 // ServerLogFlag is --server-log FILE or ID=FILE, repeatable.

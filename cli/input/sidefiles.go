@@ -12,11 +12,11 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/files/textfile"
+	"kafsck/format/archive"
+	"kafsck/format/textfile"
+	"kafsck/internal/parse"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

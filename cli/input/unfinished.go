@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/repair/apply"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // writesData lists the verbs whose standard output may be read by a program even without --json.

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/internal/exit"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 // NeedsDisk reports whether a verb makes or applies a plan. A plan refers to real directories, so

@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/rofs"
-	"kafsck/manifest"
+	"kafsck/format/manifest"
+	"kafsck/internal/exit"
+	"kafsck/internal/rofs"
 )
 
 const zerosNote = "the checksum counts them as zeros"

@@ -13,12 +13,12 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/format/manifest"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
-	"kafsck/manifest"
 	"kafsck/report"
 	"kafsck/report/inventory"
 )

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
 )
 
 // File is the metrics file of a run in progress.

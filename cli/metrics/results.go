@@ -3,13 +3,13 @@ package metrics
 import (
 	"cmp"
 
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // Inputs is what is known before any partition is judged.

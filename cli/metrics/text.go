@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 )
 
 // text builds a metrics file. Every metric is a gauge, and no label comes from the inputs.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // application writes records in one style, which is drawn for each history.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // written is one append to a leader. The followers that fetch it share the value.

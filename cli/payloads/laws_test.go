@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"kafsck/cli"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/historytest"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/internal/fixture"
+	"kafsck/internal/historytest"
 )
 
 func TestLawsOnRepeatedRecords(t *testing.T) {

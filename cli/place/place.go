@@ -9,9 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/archive"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 
@@ -46,7 +45,7 @@ type Place struct {
 }
 
 // IsOfMetadata reports whether the path is, or is in, the directory of the metadata log.
-func (p Place) IsOfMetadata() bool { return p.Name.Topic == metalog.Topic }
+func (p Place) IsOfMetadata() bool { return p.Name.Topic == logdir.MetadataTopic }
 
 // Finder remembers the folders that it has examined. Without an Opener, it does not look into archives.
 type Finder struct {
@@ -116,7 +115,7 @@ func (f *Finder) isLogDir(dir string) bool {
 // hasOnlyCopiedFiles reports whether a folder has unrelated entries, and too few of Kafka's own for a broker to have run in it.
 func (f *Finder) hasOnlyCopiedFiles(dir string) bool {
 	const leastOwnFiles = 3
-	_, err := f.Opener.Stat(filepath.Join(dir, metalog.Dir))
+	_, err := f.Opener.Stat(filepath.Join(dir, logdir.MetadataDir))
 	if err == nil || logdir.CountOwnFiles(folder{opener: f.Opener, dir: dir}) >= leastOwnFiles {
 		return false
 	}
@@ -129,7 +128,7 @@ func (f *Finder) hasOnlyCopiedFiles(dir string) bool {
 
 // isLogDirWithout reports whether more than one copied file makes a folder a log directory.
 func (f *Finder) isLogDirWithout(dir, name string) bool {
-	_, hasMetadata := f.partition(filepath.Join(dir, metalog.Dir))
+	_, hasMetadata := f.partition(filepath.Join(dir, logdir.MetadataDir))
 	return hasMetadata || logdir.IsLogDir(folder{opener: f.Opener, dir: dir, without: name})
 }
 

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

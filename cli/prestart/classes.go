@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"kafsck/internal/logs/keptend"
+	"kafsck/replica/keptend"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 )
 
 // never is the time of something that has not happened.

@@ -5,8 +5,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/bundle"
+	"kafsck/internal/outfile"
 	"kafsck/segment"
 )
 

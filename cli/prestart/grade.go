@@ -6,16 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/format/bundle"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/keptend"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/keptend"
 )
 
 // fork is where a log has truncated a kept end.

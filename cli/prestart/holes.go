@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/logs/keptend"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
+	"kafsck/replica/keptend"
 )
 
 // needsNoRepairBeforeHoles looks for damage without reading the holes of preallocated segments. It returns false if

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/outfile"
-	"kafsck/internal/logs/keptend"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/outfile"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/replica/keptend"
 	"kafsck/segment"
 )
 

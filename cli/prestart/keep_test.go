@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/format/bundle"
 	"kafsck/incident"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/outfile"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/outfile"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/format/bundle"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

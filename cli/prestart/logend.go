@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/keptend"
-	"kafsck/internaltopic"
+	"kafsck/format/bundle"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/replica/keptend"
 )
 
 // olderBatches is how many batches in a row must be too old to end a class, since one producer's clock may be wrong.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/logdir"
 )
 
 // metadataLog is the KRaft metadata of brokers 1 to 3, whose topics have one partition each.
@@ -63,6 +63,6 @@ func (m *metadataLog) elect(topic string, leader int32, isr ...int32) {
 
 func (m *metadataLog) writeTo(t *testing.T, dir string) {
 	m.add(logtest.NoOp())
-	must(t, os.MkdirAll(filepath.Join(dir, metalog.Dir), 0o755))
-	must(t, os.WriteFile(filepath.Join(dir, metalog.Dir, logtest.LogName(0)), m.data, 0o644))
+	must(t, os.MkdirAll(filepath.Join(dir, logdir.MetadataDir), 0o755))
+	must(t, os.WriteFile(filepath.Join(dir, logdir.MetadataDir, logtest.LogName(0)), m.data, 0o644))
 }

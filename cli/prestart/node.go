@@ -9,12 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/files/rofs"
-	"kafsck/kraft"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/checkpoint"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -53,7 +52,7 @@ func (r *Result) inspect(ctx context.Context, paths []string) *node {
 		return n
 	}
 	// Without metadata every log is kept, so a failure needs no report.
-	m, err := await(ctx, func() (*kraft.Log, error) { return readMetadata(filepath.Join(d.path, metalog.Dir)) })
+	m, err := await(ctx, func() (*kraft.Log, error) { return readMetadata(filepath.Join(d.path, logdir.MetadataDir)) })
 	if err != nil || len(m.Damaged)+len(m.Gaps) > 0 {
 		return n
 	}
@@ -90,7 +89,7 @@ func readLogDir(path string) (*logDir, error) {
 		switch {
 		case e.Name() == ".kafka_cleanshutdown":
 			d.clean = true
-		case e.Name() == metalog.Dir:
+		case e.Name() == logdir.MetadataDir:
 			d.metadata = true
 		case err == nil && name.State == logdir.Live && !e.Type().IsRegular():
 			d.partitions = append(d.partitions, name)

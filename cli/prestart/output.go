@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/bundle"
+	"kafsck/internal/outfile"
 	"kafsck/logdir"
 )
 

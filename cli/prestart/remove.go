@@ -9,14 +9,14 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/outfile"
-	"kafsck/internal/logs/keptend"
-	"kafsck/kraft"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/archive"
+	"kafsck/format/bundle"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/outfile"
 	"kafsck/logdir"
+	"kafsck/replica/keptend"
 	"kafsck/segment"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/cli/repairrun"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 )
 

@@ -3,11 +3,11 @@ package prestart
 import (
 	"errors"
 
-	"kafsck/check"
 	"kafsck/epoch"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/keptend"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/replica/keptend"
 )
 
 // holdTime is how long truncated batches stay after they were graded never committed or sent again, in case that is wrong.

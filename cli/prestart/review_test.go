@@ -13,13 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/format/bundle"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 )
 
@@ -246,7 +245,7 @@ func TestAGradeOutlivesTheMetadata(t *testing.T) {
 	if r := nightly(t, dir, at(futureMs)); len(r.Shrunk) != 1 {
 		t.Fatalf("got %+v, want the file shrunk", r)
 	}
-	for path := range filesIn(after, "*/"+metalog.Dir) {
+	for path := range filesIn(after, "*/"+logdir.MetadataDir) {
 		must(t, os.RemoveAll(path))
 	}
 	if held, _ := lostRecords(t, after); held > 0 {

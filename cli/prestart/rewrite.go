@@ -12,8 +12,8 @@ import (
 	"reflect"
 	"slices"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/bundle"
+	"kafsck/internal/outfile"
 	"kafsck/logdir"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
+	"kafsck/broker/clusterstate"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

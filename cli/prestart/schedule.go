@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

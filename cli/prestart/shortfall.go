@@ -1,8 +1,6 @@
 package prestart
 
-import (
-	"kafsck/internal/files/bundle"
-)
+import "kafsck/format/bundle"
 
 // Cause is what has kept records out of the files. A higher value needs more from the operator.
 type Cause uint8

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 )
 

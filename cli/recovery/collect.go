@@ -13,11 +13,11 @@ import (
 	"kafsck/cli/collect"
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/attempts"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/bundle"
+	"kafsck/internal/outfile"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/verdict/attempts"
 )
 
 // fetch asks a node for a bundle. The file waits in dir until the caller commits or discards it.

@@ -8,13 +8,13 @@ import (
 	"slices"
 
 	"kafsck/cli/folder"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 const postmortemFile = "postmortem.html"

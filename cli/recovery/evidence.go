@@ -10,10 +10,10 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/repairrun"
 	"kafsck/cli/statement"
+	"kafsck/format/archive"
+	"kafsck/format/restorecall"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/files/archive"
-	"kafsck/internal/formats/restorecall"
 	"kafsck/logdir"
 )
 

@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/verdict/runbook"
 )
 
 // warnOfStart prints the part of the first verdict that cannot wait for its figures.

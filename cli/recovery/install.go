@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"kafsck/cli/remote"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 var errCopyIsGone = errors.New("the copy of kafsck was gone at the next call, as in a container that is removed after each. Mount a Linux kafsck on its PATH")

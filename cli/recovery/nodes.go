@@ -12,9 +12,9 @@ import (
 	"kafsck/cli/folder"
 	"kafsck/cli/input"
 	"kafsck/cli/remote"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"kafsck/cli/folder"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/verdict/runbook"
 )
 
 // lockPatience lets the kafsck-restore of a killed run write its receipt.

@@ -11,12 +11,12 @@ import (
 	"kafsck/cli/agent"
 	"kafsck/cli/input"
 	"kafsck/cli/repairrun"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/base/words"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
+	"kafsck/verdict/runbook"
 )
 
 // writePatches asks for the repair before it writes the patches, because they hold what was confirmed.

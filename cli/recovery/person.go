@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strconv"
 
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/verdict/runbook"
 )
 
 const goOn = "Run this again to go on."

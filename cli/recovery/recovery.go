@@ -13,12 +13,12 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/remote"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/attempts"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/quietterm"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/quietterm"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/verdict/attempts"
 )
 
 // Options are the command line.

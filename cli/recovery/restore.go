@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/internal/words"
+	"kafsck/verdict/runbook"
 )
 
 const executeFlag = "--execute"

@@ -15,8 +15,8 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/cli/restorer"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
 )
 
 func (r *recovery) findRestorer(ctx context.Context) (err error) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/steps"
 	"kafsck/report"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"kafsck/cli/agent"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
+	"kafsck/internal/outfile"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/verdict/runbook"
 )
 
 // serverLogs are the entries that the nodes have sent. The folder takes a copy of them. The zero value has none.

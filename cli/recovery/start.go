@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/internal/words"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"kafsck/cli/collect"
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
 )
 
 // Verbs runs the other verbs of kafsck in this process.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/task"
+	"kafsck/internal/task"
 )
 
 // exportWithWarning stands for an export that has one warning among its details.

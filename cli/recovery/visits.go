@@ -15,12 +15,12 @@ import (
 
 	"kafsck/cli/agent"
 	"kafsck/cli/remote"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/exit"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/verdict/runbook"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/buildinfo"
+	"kafsck/internal/buildinfo"
 )
 
 // Binary is a file of kafsck that can be copied to nodes.

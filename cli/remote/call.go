@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 )
 
 // Client calls kafsck on nodes.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 )
 
 // An answer is the line answerMark, followed by frames. Each has a kind, a length, a CRC and its content. The last one is

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // Meter follows one call. The zero value is ready, and several goroutines may use it.

@@ -12,7 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"kafsck/internal/files/textfile"
+	"kafsck/format/textfile"
 )
 
 // Node is a line of the file of nodes.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 )
 
 // DefaultVia is the default of --via.

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/answer/runbook"
 	"kafsck/logdir"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
+	"kafsck/verdict/runbook"
 )
 
 // IsOfOtherCluster reports whether a plan names a cluster that no broker among the inputs belongs to.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/cli/input"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 	"kafsck/repair/assemble"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
 )

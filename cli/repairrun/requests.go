@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/formats/serverprops"
-	"kafsck/internal/formats/wire"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/serverprops"
+	"kafsck/internal/exit"
+	"kafsck/internal/lazy"
+	"kafsck/internal/wire"
 	"kafsck/repair/adopt"
 	"kafsck/repair/plan"
 )

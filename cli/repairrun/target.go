@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"kafsck/cli/place"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
 )

@@ -7,8 +7,8 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/visible"
 )
 
 // Command returns the command line of a verb on the same inputs. It repeats the flags that select inputs, leaders and

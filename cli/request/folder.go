@@ -7,7 +7,7 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/folder"
 	"kafsck/cli/statement"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // AnyPath describes a PATH to somebody who has left it out.

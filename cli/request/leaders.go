@@ -11,9 +11,9 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 )
 

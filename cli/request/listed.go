@@ -3,7 +3,7 @@ package request
 import (
 	"slices"
 
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
 	"kafsck/logdir"
 )
 

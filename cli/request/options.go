@@ -8,11 +8,11 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
+	"kafsck/format/serverlog"
+	"kafsck/format/serverprops"
 	"kafsck/incident"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/formats/serverprops"
-	"kafsck/serverlog"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
 )
 
 // sideInputs are the settings and the further evidence that only an analysis reads. A nil pointer means "not given".

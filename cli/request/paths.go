@@ -8,8 +8,8 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/place"
 	"kafsck/cli/statement"
-	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
+	"kafsck/verdict"
 )
 
 // This file applies package place to the PATHs of a command.

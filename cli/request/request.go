@@ -14,8 +14,8 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/shard"
 	"kafsck/cli/statement"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/files/archive"
+	"kafsck/format/archive"
+	"kafsck/internal/parse"
 )
 
 // Request is one command, without the flags that only its own verb has.

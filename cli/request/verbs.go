@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"kafsck/cli/statement"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/parse"
 )
 
 // Verdict is the long name of kafsck PATH.

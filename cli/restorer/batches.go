@@ -10,9 +10,9 @@ import (
 	"os"
 	"time"
 
-	"kafsck/internal/files/outfile"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/outfile"
+	"kafsck/internal/rofs"
 )
 
 // maxFetched limits what one repair keeps in its temporary file. Anything below 2 GiB fits into one segment.

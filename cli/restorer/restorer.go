@@ -8,8 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"kafsck/internal/base/buildinfo"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/buildinfo"
 )
 
 // Program is the name of that program.

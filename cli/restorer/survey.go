@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
 )
 
 // Cluster says how to reach a running cluster.

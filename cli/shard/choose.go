@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -5,12 +5,12 @@ import (
 	"io/fs"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/unnamed"
+	"kafsck/format/bundle"
+	"kafsck/incident/check"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/replica/unnamed"
+	"kafsck/verdict"
 )
 
 // disks is what a shard has seen of full and failing disks, and of lost+found folders.

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/input"
-	"kafsck/internal/files/textfile"
+	"kafsck/format/textfile"
 	"kafsck/segment"
 )
 

@@ -9,14 +9,14 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/logs/unnamed"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
+	"kafsck/replica/unnamed"
+	"kafsck/verdict"
+	"kafsck/verdict/nodes"
+	"kafsck/verdict/runbook"
 )
 
 // Merged is a run restored from its shards.

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // The tests in package cli compare merges with unsplit runs on recordings.

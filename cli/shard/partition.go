@@ -6,13 +6,13 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/format/kraft"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/verdict"
 )
 
 // partition is a judged partition without its files. Shared pointers are stored as indexes.

@@ -8,19 +8,19 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/zkstate"
 	"kafsck/cli/input"
 	"kafsck/cli/metrics"
-	"kafsck/finding"
+	"kafsck/format/kraft"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // Question holds everything that a verb's output depends on, other than the results.

@@ -3,7 +3,7 @@ package shard
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 )
 

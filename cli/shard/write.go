@@ -9,11 +9,11 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/starts"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/report"
+	"kafsck/verdict/runbook"
+	"kafsck/verdict/starts"
 )
 
 // chunkBytes keeps a line of state below 64 KiB, the limit of many line readers.

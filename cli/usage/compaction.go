@@ -9,9 +9,9 @@ import (
 
 	"kafsck/batch"
 	"kafsck/broker"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -2,7 +2,7 @@ package usage
 
 import (
 	"kafsck/broker"
-	"kafsck/internal/admin/clusterstate"
+	"kafsck/broker/clusterstate"
 )
 
 // copyLag is how long a broker of Kafka 4.4 or later delays the upload of a sealed segment. The broker waits until the

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/broker/kafkacmd"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // This file has the remedies for faults that keep data on disk. They free only data that the

@@ -5,10 +5,9 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/ownfiles"
-	"kafsck/internal/logs/stored"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/replica/stored"
 )
 
 // Sizes holds byte counts by kind of file. It counts file sizes, not the disk blocks that the files occupy.
@@ -71,7 +70,7 @@ type Disk struct {
 	Sizes     Sizes
 	DueBytes  int64
 	Leftovers []*Leftover
-	Own       []ownfiles.Entry
+	Own       []logdir.OwnFile
 	// Unmeasured are the subdirectories that could not be listed, such as a lost+found that belongs
 	// to root.
 	Unmeasured []string
@@ -83,8 +82,8 @@ type Disk struct {
 
 // newDisk measures the files of a log directory that belong to no partition.
 func newDisk(node *Node, d *logdir.LogDir) *Disk {
-	disk := &Disk{Node: node, Dir: d, Own: ownfiles.Of(d)}
-	disk.Sizes.Kafsck = ownfiles.Bytes(disk.Own)
+	disk := &Disk{Node: node, Dir: d, Own: logdir.OwnFiles(d)}
+	disk.Sizes.Kafsck = logdir.OwnFileBytes(disk.Own)
 	for f := range d.AllFiles() {
 		disk.Sizes.Other += disk.sizeOf(f)
 	}

@@ -5,13 +5,12 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/check"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/logs/ownfiles"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
+	"kafsck/verdict/runbook"
 )
 
 // maxLimited is the maximum number of topics whose retention is lowered to get a broker started.
@@ -126,10 +125,10 @@ func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 
 // movableOwnFiles returns the size of kafsck's own files, unless a repair still needs them.
 func (d *Disk) movableOwnFiles() int64 {
-	if ownfiles.HasUnfinished(d.Own) {
+	if logdir.HasUnfinishedRepair(d.Own) {
 		return 0
 	}
-	return ownfiles.Bytes(d.Own)
+	return logdir.OwnFileBytes(d.Own)
 }
 
 // sizeLimitFor chooses retention.bytes for a topic's replicas on one disk. list has the largest replica first.

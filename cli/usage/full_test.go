@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/check"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 func TestTheStepsCoverEveryFullBroker(t *testing.T) {

@@ -1,8 +1,8 @@
 package usage
 
 import (
-	"kafsck/internal/answer/jsonline"
 	"kafsck/report"
+	"kafsck/report/jsonline"
 	"kafsck/report/page"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // why explains why the replica's data stay on disk. The text does not name the replica; the caller

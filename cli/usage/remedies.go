@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/broker/kafkacmd"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // Remedy is one way to free space.

@@ -5,13 +5,13 @@ import (
 	"errors"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/logs/stored"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
+	"kafsck/replica/stored"
 )
 
 // NotRead is the reason of a replica whose files could not be read.

@@ -13,17 +13,17 @@ import (
 	"sync/atomic"
 
 	"kafsck/broker"
-	"kafsck/check"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/kafkacmd"
 	"kafsck/incident"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/logs/stored"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
+	"kafsck/replica/stored"
+	"kafsck/verdict/runbook"
 )
 
 // Options are the parameters of a survey.

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/broker/kafkacmd"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/report/terminal"
+	"kafsck/verdict/narrate"
 )
 
 // maxLines is the length of the text without --full.

@@ -10,9 +10,9 @@ import (
 
 	"kafsck/batch"
 	"kafsck/broker"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/logs/stored"
 	"kafsck/logdir"
+	"kafsck/replica/stored"
+	"kafsck/verdict/runbook"
 )
 
 func TestWarningOfMemoryMaps(t *testing.T) {

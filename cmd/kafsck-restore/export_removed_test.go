@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // removeAll removes the files that match a pattern, which must match some.

@@ -14,10 +14,10 @@ import (
 	"kafsck/batch"
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/cmd/kafsck-restore/match"
-	"kafsck/export"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 	"kafsck/repair/plan"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"kafsck/cli"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 func TestMain(m *testing.M) { os.Exit(fixture.Main(m)) }
@@ -22,7 +22,7 @@ func kafsck(args ...string) (code int, stdout, stderr string) {
 }
 
 // TestKafsckHasNoNetworkCode keeps the Kafka client, and all that uses it, in this binary. The
-// table in internal/testing/archtest forbids the standard library's network packages.
+// table in internal/archtest forbids the standard library's network packages.
 func TestKafsckHasNoNetworkCode(t *testing.T) {
 	networked := func(path string) bool {
 		return strings.HasPrefix(path, "github.com/twmb/franz-go") || strings.HasPrefix(path, "kafsck/cmd/kafsck-restore")

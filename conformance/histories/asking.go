@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/testing/historytest"
+	"kafsck/format/restorecall"
+	"kafsck/internal/historytest"
 )
 
 // This file has the operator with the disks of one broker and --bootstrap-server.

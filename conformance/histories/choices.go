@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // isForJudge reports whether a line of a script is no event.

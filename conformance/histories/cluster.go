@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // status is what an operator can find out about a cluster without kafsck.

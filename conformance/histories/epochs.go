@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // repairedEpochs stands among the shapes for the law that a leader-epoch-checkpoint which is written from all disks gives

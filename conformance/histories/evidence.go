@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // newFolder matches the folder for new evidence that a step or the command after it names.

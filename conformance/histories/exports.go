@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
+	"kafsck/records/receipt"
 )
 
 // lostExport stands among the shapes for the laws of "export --lost".

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // readLines returns the lines of a file, without empty ones and comments.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // kafsckEnv makes --quick skip parts of logs as small as these. More threads would only add to the CPU time. The PATH leads
@@ -18,7 +18,7 @@ func (w *worker) kafsckEnv() []string {
 }
 
 // residentProgram builds the kafsck of this work tree.
-var residentProgram = sync.OnceValues(func() (string, error) { return build("../..", "./internal/testing/historytest/resident") })
+var residentProgram = sync.OnceValues(func() (string, error) { return build("../..", "./cli/resident") })
 
 // build compiles a package of the module in a folder, and returns the program.
 func build(module, pkg string) (string, error) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // closedLoop stands among the shapes for the laws of the final read. It changes the cluster, so it is checked last.

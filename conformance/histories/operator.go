@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // habit is a way in which people use kafsck. The line "operator NAME [SUBJECT]" of a script chooses one.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 const outcomesFile = "outcomes.txt"

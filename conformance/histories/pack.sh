@@ -2,7 +2,7 @@
 # Plays the scripts in testdata/mended, and packs their disks and truths for the test that needs no Java.
 set -euo pipefail
 cd "$(dirname "$0")"
-archive=$PWD/../../internal/testing/historytest/testdata/mended.tar.zst
+archive=$PWD/../../internal/historytest/testdata/mended.tar.zst
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/fixture"
 )
 
 // Each script follows the timeline in the README of its recording. It names no leader, epoch or offset.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // regenerated stands among the shapes for the law that a regenerated leader-epoch-checkpoint makes Kafka truncate each

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // row counts the answers on one kind of shape, or the loops of one operator.

@@ -7,9 +7,9 @@ import (
 	"os"
 	"slices"
 
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/testing/historytest"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/historytest"
+	"kafsck/records/receipt"
 )
 
 // clusterID is Cluster.ID.

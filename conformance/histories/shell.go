@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // programs stand in a shell for kafsck and for the tools that need a socket. Each call only prints its words.

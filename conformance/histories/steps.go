@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // step is a line of the type "step".

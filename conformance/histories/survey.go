@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // This file lets kafsck ask the simulated cluster.

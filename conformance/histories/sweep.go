@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // kindError is the kind of failure in which the generator or kafsck gives no answer.

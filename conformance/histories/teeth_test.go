@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 func TestProgramThatAlwaysDoubtsBreaksTheLaws(t *testing.T) {

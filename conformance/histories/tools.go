@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/admin/kafkacmd"
+	"kafsck/broker/kafkacmd"
 )
 
 // call is the words of a command.

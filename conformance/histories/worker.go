@@ -7,7 +7,7 @@ import (
 	"path"
 	"path/filepath"
 
-	"kafsck/internal/testing/historytest"
+	"kafsck/internal/historytest"
 )
 
 // worker plays and checks one history at a time.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
 )
 
 const metadata = "__cluster_metadata-0"

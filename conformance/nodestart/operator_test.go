@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // prediction is what kafsck says of the start of an installed node.

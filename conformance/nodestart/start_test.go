@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 // line holds the fields of kafsck's JSON lines that are compared.

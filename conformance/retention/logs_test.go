@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/testing/logtest"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/logtest"
 	"kafsck/segment"
 )
 

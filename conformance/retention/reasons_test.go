@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"kafsck/batch"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 const tieredSettings = `remote.log.storage.system.enable=true

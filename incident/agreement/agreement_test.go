@@ -5,17 +5,17 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/checkpoint"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/zkstate"
 	"kafsck/epoch"
-	"kafsck/finding"
+	"kafsck/format/checkpoint"
+	"kafsck/format/kraft"
+	"kafsck/format/zookeeper"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/formats/zookeeper"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/copywindow"
 )
 
 // healthy is a partition t-0 on broker 1. ZooKeeper assigns it to brokers 1 and 2, and both sides have leader epoch 3.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

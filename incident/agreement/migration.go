@@ -3,9 +3,9 @@ package agreement
 import (
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/broker/zkstate"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/zkstate"
 	"kafsck/logdir"
 )
 

@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
 	"kafsck/epoch"
-	"kafsck/finding"
+	"kafsck/format/restorecall"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
+	"kafsck/records/receipt"
 	"kafsck/replica"
 )
 

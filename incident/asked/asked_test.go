@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/format/restorecall"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/internal/words"
 )
 
 // led is the answer for a partition that broker 2 leads. epochs are EPOCH:START.

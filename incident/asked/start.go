@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // compareStart reports a replica that begins later than its leader's log. Retention runs on each replica by itself, so that

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"

@@ -4,9 +4,8 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/epochentries"
 	"kafsck/replica/block"
 )
 
@@ -26,7 +25,7 @@ func weighLoneHeaders(p *model.Partition) {
 			p.ReadFailed(c.Dir, err)
 			continue
 		}
-		c.Log.Corrected = epochentries.Correct(c.Log.Checkpoint, trusted)
+		c.Log.Corrected = epoch.CorrectEntries(c.Log.Checkpoint, trusted)
 	}
 }
 
@@ -34,9 +33,9 @@ func weighLoneHeaders(p *model.Partition) {
 func trustedEpochs(p *model.Partition, c *model.Copy) (epoch.Lineage, error) {
 	l := c.Log
 	trusted := l.Lineage
-	positions := epochentries.Contradicted(l.Checkpoint, l.Lineage)
+	positions := epoch.ContradictedEntries(l.Checkpoint, l.Lineage)
 	for _, i := range positions[:min(len(positions), mostEntriesWeighed)] {
-		from, to := epochentries.Against(l.Checkpoint, i, l.Lineage)
+		from, to := epoch.BatchesAgainst(l.Checkpoint, i, l.Lineage)
 		b, found, err := batchAt(c, from)
 		if err != nil {
 			return nil, err
@@ -47,7 +46,7 @@ func trustedEpochs(p *model.Partition, c *model.Copy) (epoch.Lineage, error) {
 			continue
 		}
 		if !slices.ContainsFunc(p.Copies, func(other *model.Copy) bool { return other != c && hasBatch(other, &b) }) {
-			trusted = epochentries.Without(trusted, b.Base, b.Next())
+			trusted = epoch.WithoutOffsets(trusted, b.Base, b.Next())
 		}
 	}
 	return trusted, nil

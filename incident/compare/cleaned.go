@@ -3,11 +3,11 @@ package compare
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/diff"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 )

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

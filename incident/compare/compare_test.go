@@ -6,7 +6,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 const nobody = -1

@@ -8,7 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

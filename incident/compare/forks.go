@@ -2,9 +2,9 @@ package compare
 
 import (
 	"kafsck/diff"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
 	"kafsck/replica"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

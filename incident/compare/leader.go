@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/diff"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/copywindow"
 )
 
 // findPolicy decides whether the topic is compacted. It uses cleanup.policy if the running cluster or its stored state gives it,

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/format/serverlog"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/serverlog"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // leaderByLogs uses the leader that the server logs name. It counts as a guess, because no metadata confirm it. If

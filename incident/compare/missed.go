@@ -3,7 +3,7 @@ package compare
 import (
 	"kafsck/diff"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 )
 
 // withoutMissed leaves out of the divergences the values that one replica keeps only because it has missed a tombstone or

@@ -6,8 +6,8 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/kraft"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/format/bundle"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/lists"
 	"kafsck/replica"
+	"kafsck/replica/copywindow"
 )
 
 // classifyEnds classifies the end of every log that its broker may have been appending to.

@@ -6,9 +6,9 @@ package controller
 import (
 	"slices"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 )
 
 // Rules are the settings under which a controller elects.

@@ -3,7 +3,7 @@ package controller
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // maxReplicas bounds the orders that are tried. Beyond it any replica is taken to be able to lead.

@@ -3,13 +3,13 @@ package crash
 import (
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/broker/processes"
+	"kafsck/format/bundle"
+	"kafsck/format/serverlog"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/processes"
+	"kafsck/internal/lists"
 	"kafsck/replica"
-	"kafsck/serverlog"
 )
 
 const (

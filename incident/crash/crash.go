@@ -11,11 +11,11 @@ import (
 	"slices"
 	"sort"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/controller"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // togetherMs is how far apart the controller fences brokers that died together.

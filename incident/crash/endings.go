@@ -3,13 +3,13 @@ package crash
 import (
 	"slices"
 
+	"kafsck/broker/processes"
+	"kafsck/format/bundle"
+	"kafsck/format/serverlog"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/internal/logs/processes"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/serverlog"
+	"kafsck/replica/copywindow"
 )
 
 // A broker asks for its controlled shutdown first, and flushes its logs much later. This file adds what the disks, the

@@ -3,11 +3,11 @@ package crash
 import (
 	"slices"
 
+	"kafsck/broker/processes"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/internal/logs/processes"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/replica/copywindow"
 )
 
 // This file has the evidence in one partition that a process did not complete its shutdown.

@@ -6,7 +6,7 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/crash"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func TestWhoStaysInTheELR(t *testing.T) {

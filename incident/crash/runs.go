@@ -3,11 +3,11 @@ package crash
 import (
 	"slices"
 
+	"kafsck/broker/processes"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/internal/logs/processes"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/replica/copywindow"
 )
 
 // runAt returns the process of a broker that was registered at a metadata offset, or nil.

@@ -4,11 +4,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/serverlog"
+	"kafsck/incident/commitment"
 	"kafsck/incident/guarantee"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/serverlog"
+	"kafsck/internal/lists"
 )
 
 // Settle marks the crashes of p whose loss other evidence shows. The losses must have been found.

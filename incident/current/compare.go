@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lazy"
+	"kafsck/internal/lazy"
 	"kafsck/logdir"
 )
 

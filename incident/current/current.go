@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strconv"
 
+	"kafsck/format/kraft"
+	"kafsck/format/serverprops"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/serverprops"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

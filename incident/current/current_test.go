@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logends"
-	"kafsck/kraft"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // evidence reads on demand. It ignores failed reads, which the run reports when it reads those files itself.
@@ -165,7 +165,7 @@ func (e *evidence) endOf(p *logdir.Partition) logEnd {
 	if isRead {
 		return end
 	}
-	if log := logends.Read(context.Background(), p); log != nil {
+	if log := replica.ReadEnds(context.Background(), p); log != nil {
 		end = logEnd{log.LatestEpoch(), log.LogEndOffset, log.MaxTimestamp}
 		log.Release()
 	}

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/zkstate"
+	"kafsck/format/zookeeper"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

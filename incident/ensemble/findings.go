@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/broker/zkstate"
+	"kafsck/format/zookeeper"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // maxEvidence bounds the examples in one finding.

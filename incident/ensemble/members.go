@@ -9,12 +9,12 @@ import (
 	"reflect"
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/broker/zkstate"
+	"kafsck/format/zookeeper"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // ensemble holds the servers among the inputs that replicate the same data. A standalone server is one too.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/finding"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/broker/zkstate"
+	"kafsck/format/zookeeper"
+	"kafsck/incident/finding"
 )
 
 // servers makes one server for each letter. A capital letter has the Kafka cluster of that id, e is empty, and f has

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"path"
 
-	"kafsck/finding"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/broker/zkstate"
+	"kafsck/format/zookeeper"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 const (

@@ -3,10 +3,10 @@ package guarantee
 import (
 	"slices"
 
+	"kafsck/format/kraft"
+	"kafsck/format/serverlog"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
-	"kafsck/serverlog"
+	"kafsck/internal/lists"
 )
 
 // FlushedBefore reports whether every broker of a crash had flushed each record before it could be committed. With

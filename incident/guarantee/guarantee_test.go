@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 // shrunk has broker 1 lead alone, after broker 3 and then broker 2 have left the ISR. Broker 2 has every committed record.

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/broker/processes"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/processes"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // GradeUncleanElection proves that the records which the last unclean election dropped were never committed, if they were

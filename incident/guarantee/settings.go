@@ -5,9 +5,9 @@ package guarantee
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/kraft"
 )
 
 // hasHistory reports whether the metadata show every change of the partition and of its settings since they begin.

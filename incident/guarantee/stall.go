@@ -3,11 +3,11 @@ package guarantee
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/processes"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/processes"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 const (

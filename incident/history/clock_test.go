@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/internal/wire"
 )
 
 // clocks is a history whose second controller's clock is 40 s behind the first one's.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/crash"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // findCrashes judges each partition by the metadata alone. Join refines that with its logs.

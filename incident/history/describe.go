@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/zkstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // Happened describes a change of a partition. prev is the state before it, nil for the first. u is its

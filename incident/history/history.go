@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

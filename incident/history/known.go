@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // LostKnown is the outcome of an election whose losses the files of --known list.

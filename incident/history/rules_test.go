@@ -5,7 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/history"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func historyOf(inc *incident.Incident) *history.PartitionHistory {

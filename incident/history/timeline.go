@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/serverlog"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/serverlog"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // TimelineOptions control how sources are joined.

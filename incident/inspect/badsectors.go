@@ -3,9 +3,9 @@ package inspect
 import (
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/finding"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

@@ -10,13 +10,13 @@ import (
 	"sync"
 
 	"kafsck/broker"
-	"kafsck/check"
-	"kafsck/finding"
 	"kafsck/incident/agreement"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

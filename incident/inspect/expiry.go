@@ -1,9 +1,9 @@
 package inspect
 
 import (
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // ReportExpiries adds a finding for each replica that retention empties soon after its broker's start.

@@ -3,7 +3,7 @@ package inspect
 import (
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 )
 

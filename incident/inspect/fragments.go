@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -4,11 +4,10 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/check"
+	"kafsck/format/serverlog"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/logs/ownfiles"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // FullDisks returns the log directories that are full, and those that stopped their broker by being full, according to
@@ -25,9 +24,9 @@ func FullDisks(inc *model.Inputs) (list []check.FullDisk) {
 					x.Freed = x.Freed || b.IDKnown && slices.Contains(inc.Options.Freed, b.ID) && !d.Space.Full()
 				}
 				if d == failed || d.Space.Full() {
-					own := ownfiles.Of(d)
-					x.OwnBytes = ownfiles.Bytes(own)
-					x.HasUnfinishedRepair = ownfiles.HasUnfinished(own)
+					own := logdir.OwnFiles(d)
+					x.OwnBytes = logdir.OwnFileBytes(own)
+					x.HasUnfinishedRepair = logdir.HasUnfinishedRepair(own)
 					list = append(list, x)
 				}
 			}

@@ -1,11 +1,11 @@
 package inspect
 
 import (
-	"kafsck/finding"
 	"kafsck/incident/compare"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica/anomaly"
 )
 

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/diff/splice"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

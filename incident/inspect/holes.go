@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/extent"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 )
 
 // emptiedSegments reports the closed segments that have lost all their bytes, where no gap between two batches shows that.

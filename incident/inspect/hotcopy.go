@@ -3,9 +3,9 @@ package inspect
 import (
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
 	"kafsck/incident/compare"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"

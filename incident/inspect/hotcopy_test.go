@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/finding"
+	"kafsck/incident/scenario"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 )
 

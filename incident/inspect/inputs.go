@@ -4,15 +4,14 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
 	"kafsck/incident/agreement"
+	"kafsck/incident/check"
 	"kafsck/incident/ensemble"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/missingdirs"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -141,7 +140,7 @@ func onlyInCheckpoints(inc *model.Inputs, cl *model.Cluster) (out []logdir.PathE
 				continue
 			}
 			var names []string
-			for _, p := range missingdirs.Of(d) {
+			for _, p := range logdir.MissingDirs(d) {
 				_, hasRecoveryPoint := d.RecoveryPoints.Lookup(p.Topic, p.Number)
 				if !hasRecoveryPoint || isAccounted[p.Name] || !inc.Selects(p.Topic, p.Number) {
 					continue

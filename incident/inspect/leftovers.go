@@ -3,9 +3,9 @@ package inspect
 import (
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // markNeededLeftovers withdraws the advice that a -stray or -delete directory needs no action, if it has lost records.

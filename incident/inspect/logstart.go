@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"path"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

@@ -3,10 +3,10 @@ package inspect
 import (
 	"fmt"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // ReportMissed reports the replicas that have missed a tombstone or a transaction marker.

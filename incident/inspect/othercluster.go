@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/finding"
+	"kafsck/format/kraft"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

@@ -3,10 +3,10 @@ package inspect_test
 import (
 	"testing"
 
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func TestLogsOfAnotherCluster(t *testing.T) {

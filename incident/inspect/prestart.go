@@ -3,11 +3,11 @@ package inspect
 import (
 	"slices"
 
-	"kafsck/commitment"
-	"kafsck/finding"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

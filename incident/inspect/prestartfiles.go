@@ -5,16 +5,16 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/format/bundle"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/logs/keptend"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/replica/keptend"
 )
 
 // whyFileStays has a place for the names of the logs.

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

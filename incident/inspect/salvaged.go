@@ -3,10 +3,10 @@ package inspect
 import (
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // markSalvageGaps marks the gaps that kafsck salvage has listed, since searching the copies again is

@@ -1,9 +1,9 @@
 package inspect
 
 import (
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // CheckRefusedSequences makes a warning of a producer's missing first batch, if a server log shows that it was refused.

@@ -8,12 +8,12 @@ import (
 
 	"kafsck/broker"
 	"kafsck/diff"
-	"kafsck/finding"
+	"kafsck/format/bundle"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

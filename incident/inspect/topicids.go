@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

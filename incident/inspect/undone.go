@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // undoneDeletion reports the first records of a tiered log that have no epochs, unless a repair of the epoch file is due anyway.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // UnservedDirs gathers Partition.Unserved, so that one finding covers all partitions.

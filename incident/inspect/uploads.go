@@ -1,10 +1,10 @@
 package inspect
 
 import (
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // reportLostBeforeUpload corrects the finding on indexes below the first segment, which retention normally explains.

@@ -3,10 +3,10 @@ package inspect
 import (
 	"fmt"
 
-	"kafsck/finding"
 	"kafsck/incident/agreement"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // checkAgainstZooKeeper reports how ZooKeeper disagrees with the directories of a partition. It returns

@@ -6,14 +6,14 @@ package known
 import (
 	"slices"
 
-	"kafsck/check"
 	"kafsck/diff"
-	"kafsck/finding"
+	"kafsck/format/kraft"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/formats/receipt"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/records/receipt"
 	"kafsck/replica"
 )
 

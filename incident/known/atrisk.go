@@ -3,8 +3,8 @@ package known
 import (
 	"slices"
 
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/knownfile"
 )
 
 // LossesBeforeStart is Losses for a prediction. Records that only a start would lose stay among the

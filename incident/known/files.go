@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/knownfile"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -3,8 +3,8 @@ package known
 import (
 	"slices"
 
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/knownfile"
 )
 
 // HasNewCrash reports whether a partition has gone on after a crash that no file lists.

@@ -6,8 +6,8 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/knownfile"
+	"kafsck/incident/scenario"
 )
 
 func TestWhatAKnownFileSetsAside(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // matcher compares one partition with what the files say about it. Offsets alone never identify a

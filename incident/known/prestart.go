@@ -1,8 +1,8 @@
 package known
 
 import (
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/knownfile"
 )
 
 // Without removes the listed losses from what one replica has truncated.

@@ -3,8 +3,8 @@ package known
 import (
 	"slices"
 
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/knownfile"
 )
 
 // settledEpoch returns the last leader epoch that belongs to the incident of a file, or -1 if the file settles nothing.

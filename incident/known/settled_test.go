@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/formats/knownfile"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/knownfile"
+	"kafsck/incident/scenario"
 )
 
 func TestAClosedIncidentSettlesOnlyItsOwnEvents(t *testing.T) {

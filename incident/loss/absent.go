@@ -5,7 +5,7 @@ import (
 
 	"kafsck/incident/compare"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // nameAbsentHolders sets AskFor on each loss that an election caused and that no given copy holds. It names the brokers

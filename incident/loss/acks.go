@@ -3,10 +3,10 @@ package loss
 import (
 	"math"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

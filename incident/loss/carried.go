@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // carriedOver returns a function that reports whether a commit repeats a position in a deleted topic of the same name. A

@@ -5,9 +5,9 @@ import (
 
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

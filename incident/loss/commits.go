@@ -5,12 +5,12 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

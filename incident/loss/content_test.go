@@ -18,7 +18,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
 	"kafsck/incident/topics"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/block"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // blameNewFolders names the cause if a log has begun again, and only earlier copies have its records from before.

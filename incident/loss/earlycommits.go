@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/epoch"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // readBeforeWritten finds offsets that a group had read before the leader's records at those offsets were written. That

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // emptyLeaderTraces finds the leaders that began again at offset 0 on a new disk. The last in-sync replica stops, its disk

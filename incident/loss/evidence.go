@@ -3,9 +3,9 @@ package loss
 import (
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // appendEvidence returns the evidence of two traces of the same offsets.

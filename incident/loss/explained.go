@@ -3,12 +3,11 @@ package loss
 import (
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/resend"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 
@@ -38,7 +37,7 @@ func explainedOffsets(p *model.Partition, leader *model.Copy, t *truncation, epo
 		// The leader may have records of an even earlier epoch after the fork, because it once went down before they
 		// were replicated. Their producers then sent them to the next leader, so they are among the removed records.
 		end, _ := model.StartAtOrAfter(leader, slices.Min(epochs))
-		batches, short, err := resend.InFlight(leader.Blocks, t.to, end)
+		batches, short, err := replica.InFlight(leader.Blocks, t.to, end)
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +81,7 @@ func (j *Finder) withoutResentAcks(leader *model.Copy, missing []commitment.Ack)
 		if !slices.ContainsFunc(missing, func(a commitment.Ack) bool { return r.To-nearFork < a.Offset && a.Offset < r.To+nearFork }) {
 			continue
 		}
-		batches, _, err := resend.InFlight(leader.Blocks, max(r.From, r.To-nearFork), r.To)
+		batches, _, err := replica.InFlight(leader.Blocks, max(r.From, r.To-nearFork), r.To)
 		if err != nil {
 			return nil, err
 		}

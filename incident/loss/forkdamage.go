@@ -4,15 +4,15 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 )
 
 // damagedForks finds the batches of an abandoned fork that no copy has intact. The comparison of records skips damaged

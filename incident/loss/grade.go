@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/commitment"
+	"kafsck/broker/clusterstate"
 	"kafsck/diff"
+	"kafsck/format/bundle"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )

@@ -8,8 +8,8 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // addReaders adds to each loss the consumer groups that had read into it, and what they find when they

@@ -3,12 +3,12 @@ package loss
 import (
 	"fmt"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/diff/splice"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/extent"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/spans"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 )
 

@@ -6,11 +6,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/compare"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // withoutLaterAcks leaves out those of missing that may be newer than the copies, and reports them as undetermined.

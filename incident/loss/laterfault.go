@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // tracesOf returns the traces that give offsets of the same fault as one without an end. A trace that begins further on

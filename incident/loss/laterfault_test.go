@@ -5,7 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func TestANewFaultIsNotJoinedToAnOldElection(t *testing.T) {

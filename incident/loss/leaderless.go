@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

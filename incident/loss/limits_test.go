@@ -6,7 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 // The rows of this file lie exactly on the limit of a rule, or one step beyond it.

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/serverlog"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/serverlog"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // Server logs are often kept much longer than the metadata log. This file reads from them what cleanSuccession reads

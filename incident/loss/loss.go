@@ -6,16 +6,16 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/diff/splice"
 	"kafsck/epoch"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/compare"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/splice"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/broker/clusterstate"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // foldIn returns the account's traces with one more, which is merged with those of the same records.

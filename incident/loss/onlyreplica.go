@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/format/serverlog"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
-	"kafsck/serverlog"
+	"kafsck/internal/lists"
 )
 
 // This file finds the signs that a partition's only replica has lost records above its checkpointed high watermark. No

@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

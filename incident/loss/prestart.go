@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

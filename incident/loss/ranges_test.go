@@ -6,7 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 // notKnown stands for an offset or a count that a loss does not have.

@@ -4,11 +4,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/compare"
 	"kafsck/incident/reader"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

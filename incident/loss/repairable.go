@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/diff/splice"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 )
 
 // maxMendBytes limits the bytes read to find a repair source.

@@ -2,9 +2,9 @@ package loss
 
 import (
 	"kafsck/batch"
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/logs/resend"
+	"kafsck/replica"
 	"kafsck/replica/block"
 )
 
@@ -40,12 +40,12 @@ type resumption struct {
 func readResumption(leader *model.Copy, fork int64) (resumption, error) {
 	r := resumption{unbroken: true}
 	last := map[int64]block.Block{} // of each producer, before the fork
-	after := resend.Window{}
+	after := replica.ResendWindow{}
 	for b, err := range leader.Blocks(fork-nearFork, fork+nearFork) {
 		switch {
 		case err != nil:
 			return resumption{}, err
-		case !resend.Numbered(&b):
+		case !replica.IsNumbered(&b):
 			r.unbroken = false
 		case b.Base < fork:
 			last[b.ProducerID] = b

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/format/kraft"
+	"kafsck/format/serverlog"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
-	"kafsck/serverlog"
 )
 
 // truncationTraces returns the records that brokers truncated according to their server logs, and that the leader does

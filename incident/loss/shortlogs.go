@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -3,11 +3,11 @@ package loss
 import (
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/format/bundle"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -4,13 +4,13 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/processes"
 	"kafsck/epoch"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/processes"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // cleanSuccession is the rule for every truncation, whether a copy, a file of kafsck prestart or a server log shows it.

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 // truncates returns the lines of server.log in which broker 1 follows broker 2, whose epoch ends at an offset. A

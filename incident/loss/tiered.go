@@ -5,12 +5,12 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"kafsck/batch"
 	"kafsck/diff"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/files/bundle"
 	"kafsck/replica/block"
 	"kafsck/segment"
 )

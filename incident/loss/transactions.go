@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"kafsck/batch"
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/segment"
 )

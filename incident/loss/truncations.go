@@ -4,10 +4,10 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/format/serverlog"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/lists"
-	"kafsck/serverlog"
+	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
 )
 
 // truncation is what a server log says about one truncation of a replica.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func loaded(broker, end int) string {

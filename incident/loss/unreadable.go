@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

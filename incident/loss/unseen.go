@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

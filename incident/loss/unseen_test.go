@@ -5,9 +5,9 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 func TestACountIsExactOnlyIfTheEntireRangeWasSeen(t *testing.T) {

@@ -5,12 +5,12 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/broker/clusterstate"
 	"kafsck/diff"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

@@ -3,9 +3,9 @@ package loss
 import (
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // This file finds the leader epochs of records that no copy has. A group's commit names only the epoch of the last record

@@ -3,10 +3,10 @@ package missed
 import (
 	"slices"
 
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/internal/words"
 )
 
 // Offset 3 was the tombstone of the record at offset 1. Broker 1 has removed both, and broker 2 has fetched only the gap.

@@ -3,14 +3,14 @@ package missed
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/diff"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/copywindow"
 )
 
 // Report adds a divergence for each replica in p.Missed, and finds the replica from which the holders can fetch the

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )

@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 	"kafsck/replica"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

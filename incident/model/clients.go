@@ -3,8 +3,8 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 )
 
 // This file finds the states that lose no committed record, but that clients notice.

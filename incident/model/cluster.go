@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/check"
-	"kafsck/finding"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/formats/serverprops"
-	"kafsck/kraft"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/zkstate"
+	"kafsck/format/kraft"
+	"kafsck/format/restorecall"
+	"kafsck/format/serverprops"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/logdir"
 )
 

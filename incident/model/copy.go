@@ -5,10 +5,10 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/check"
 	"kafsck/diff"
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
+	"kafsck/incident/check"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -3,8 +3,8 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/processes"
+	"kafsck/broker/processes"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )

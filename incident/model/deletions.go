@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
-	"kafsck/serverlog"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/format/serverlog"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // Deletion is a rise of a partition's log start that a server log reports, or several in a row.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

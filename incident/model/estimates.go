@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
 )
 
 // Estimates lets the comparisons of one partition go on where its bundles lack detail, and records what they lacked.

@@ -1,6 +1,6 @@
 package model
 
-import "kafsck/internal/admin/clusterstate"
+import "kafsck/broker/clusterstate"
 
 // Expiry describes a log whose records retention deletes entirely soon after its broker starts. The
 // zero value means that this does not happen.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/logs/extent"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 )
 
 // ExtentOf says what Kafka has removed from a copy. It reads no file. The answer is final once the remote segments are

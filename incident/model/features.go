@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/admin/kafkacmd"
+	"kafsck/broker/kafkacmd"
 )
 
 // Has reports whether the inputs prove that the cluster's Kafka release has a feature. The evidence is the

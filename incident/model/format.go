@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/base/words"
+	"kafsck/incident/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"kafsck/epoch"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/replica/copywindow"
 )
 
 // HotCopy describes a broker whose files were copied while it ran, so that each file shows a different moment.

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/processes"
 	"kafsck/epoch"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/internal/logs/extent"
-	"kafsck/internal/logs/processes"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
+	"kafsck/replica/copywindow"
 )
 
 // Two events make leader-epoch-checkpoint begin above the log start. A deletion of records cuts the file at once, and

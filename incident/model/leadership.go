@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/incident/commitment"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )

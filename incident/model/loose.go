@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -4,9 +4,9 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/commitment"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

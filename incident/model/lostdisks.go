@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

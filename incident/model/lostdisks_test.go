@@ -3,8 +3,8 @@ package model
 import (
 	"testing"
 
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/wire"
 )
 
 func TestLastDiskLoss(t *testing.T) {

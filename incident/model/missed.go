@@ -2,7 +2,7 @@ package model
 
 import (
 	"kafsck/diff"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

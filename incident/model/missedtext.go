@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // Summary says what the holder has missed, and what consumers meet because of that. It is not escaped.

@@ -6,7 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func TestHowAFollowerCatchesUp(t *testing.T) {

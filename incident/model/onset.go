@@ -3,8 +3,8 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 )
 
 // undatedMs is how long before the evidence a fault without a time, such as damage, is taken to have begun.

@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"kafsck/broker"
-	"kafsck/check"
-	"kafsck/commitment"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/zkstate"
 	"kafsck/epoch"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/zkstate"
-	"kafsck/internal/formats/knownfile"
+	"kafsck/format/serverlog"
+	"kafsck/incident/check"
+	"kafsck/incident/commitment"
+	"kafsck/incident/knownfile"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/serverlog"
 )
 
 // Options select the partitions, the evidence and the stages of a run.

@@ -3,8 +3,8 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 )
 
 // isLineOutdated reports whether a copy's line in log-start-offset-checkpoint is from before a truncation. A follower that

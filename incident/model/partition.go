@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -3,12 +3,12 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/extent"
-	"kafsck/kraft"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )

@@ -2,7 +2,7 @@ package model
 
 import (
 	"kafsck/epoch"
-	"kafsck/internal/logs/extent"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 )
 

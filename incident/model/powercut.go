@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/format/serverlog"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
-	"kafsck/serverlog"
 )
 
 // PowerCutSign is a state of a log's end that a power cut leaves, and a kill rarely or never.

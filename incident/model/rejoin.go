@@ -3,9 +3,9 @@ package model
 import (
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

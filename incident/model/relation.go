@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/releases"
+	"kafsck/broker/clusterstate"
+	"kafsck/internal/releases"
 	"kafsck/logdir"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/remoteepochs"
-	"kafsck/kraft"
+	"kafsck/epoch/remoteepochs"
+	"kafsck/format/kraft"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

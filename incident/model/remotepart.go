@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

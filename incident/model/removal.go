@@ -3,9 +3,9 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
+	"kafsck/broker/clusterstate"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

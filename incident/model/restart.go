@@ -3,10 +3,10 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/processes"
+	"kafsck/broker/processes"
+	"kafsck/format/serverlog"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // LongestLoadMs bounds the time from loading the logs to the registration. It is less than the

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 )
 
 // RunningAndSound reports whether a replica was copied from a running broker and has no finding of severity damage

@@ -1,6 +1,6 @@
 package model
 
-import "kafsck/internal/logs/visibility"
+import "kafsck/replica/visibility"
 
 // Served returns the logs from which the partition's consumers read.
 func (p *Partition) Served() visibility.Served {

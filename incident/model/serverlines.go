@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/internal/base/lists"
-	"kafsck/serverlog"
+	"kafsck/format/serverlog"
+	"kafsck/incident/check"
+	"kafsck/internal/lists"
 )
 
 // LogLine is a line of a server log about a partition.

@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/kafkacmd"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/kafkacmd"
 )
 
 // TopicConfig resolves the settings of a topic. It also works when the cluster state is unknown.

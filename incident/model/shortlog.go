@@ -3,8 +3,8 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/lists"
+	"kafsck/replica/copywindow"
 )
 
 // MayHaveCrashed returns the brokers that may have lost power together with a replica whose log ends below its own high

@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/commitment"
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

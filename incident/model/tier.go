@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/extent"
-	"kafsck/internaltopic"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/check"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 )
 
 // RemoteList is what the inputs say about a partition's segments in remote storage.

@@ -3,8 +3,8 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/logs/processes"
-	"kafsck/kraft"
+	"kafsck/broker/processes"
+	"kafsck/format/kraft"
 	"kafsck/replica"
 )
 

@@ -5,9 +5,9 @@ import (
 	"path"
 
 	"kafsck/broker"
-	"kafsck/check"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"kafsck/broker"
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Rates are the limits on replication, in bytes per second. 0 means no limit.

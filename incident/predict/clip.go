@@ -6,7 +6,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )

@@ -3,7 +3,7 @@ package predict
 import (
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 )
 

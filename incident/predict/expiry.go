@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/logs/stored"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/stored"
 )
 
 // Expiries finds the logs that the first check of retention after a start deletes entirely. The deletion of

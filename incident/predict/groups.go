@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/loss"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internaltopic"
 )
 
 // findStrandedGroups finds the group positions that do not match the candidate's log.

@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/commitment"
+	"kafsck/broker/kafkacmd"
 	"kafsck/diff"
 	"kafsck/incident/agreement"
+	"kafsck/incident/commitment"
 	"kafsck/incident/compare"
 	"kafsck/incident/crash"
 	"kafsck/incident/loss"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

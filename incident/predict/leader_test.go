@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 var leaderOptions = incident.Options{Leadership: &model.LeaderOptions{Version: broker.Latest}}

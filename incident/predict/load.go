@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/format/checkpoint"
 	"kafsck/incident/model"
 )
 

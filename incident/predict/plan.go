@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/replica/copywindow"
 )
 
 // ElectionPlan is one order of stops, settings, starts and elections for all partitions of a cluster. They are planned

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 )
 

@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/agreement"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
 	"kafsck/incident/reader"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -11,8 +11,8 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/internal/logtest"
 )
 
 // firstStart returns the next start of the broker with the lowest id, a day after the records were written.

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // ThrottleInForce is a configuration of a replication throttle that the cluster

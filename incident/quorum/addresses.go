@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/format/serverprops"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/serverprops"
 )
 
 // address compares where a dynamic quorum calls a voter with where its configuration makes it listen.

@@ -3,8 +3,8 @@ package quorum
 import (
 	"fmt"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/kraft"
 	"kafsck/logdir"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

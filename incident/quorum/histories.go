@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

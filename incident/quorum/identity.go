@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/finding"
+	"kafsck/broker/kafkacmd"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

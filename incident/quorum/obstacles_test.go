@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/checkpoint"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/checkpoint"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

@@ -3,12 +3,12 @@ package quorum
 import (
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/internal/logs/copywindow"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
+	"kafsck/replica/copywindow"
 )
 
 // Assess fills Cluster.Quorum.

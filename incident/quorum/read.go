@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -3,9 +3,9 @@ package quorum
 import (
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

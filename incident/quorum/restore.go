@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/check"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/serverprops"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/serverprops"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/format/serverprops"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/serverprops"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

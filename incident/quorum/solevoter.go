@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
+	"kafsck/format/kraft"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/kraft"
 )
 
 // soleVoter returns the only voter that a copy of the metadata log knows at its end, or -1. Whatever such a voter

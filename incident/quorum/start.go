@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/format/kraft"
+	"kafsck/format/serverprops"
 	"kafsck/incident/agreement"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/serverprops"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

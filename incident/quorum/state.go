@@ -1,8 +1,8 @@
 package quorum
 
 import (
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
 )
 
 // ReadState reads the copies of a cluster's KRaft metadata log into Cluster.Metadata, and returns

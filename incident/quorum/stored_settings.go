@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/kafkacmd"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/check"
+	"kafsck/format/serverlog"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // failedStarts returns the failures with which the server logs of a cluster end. It notes what else they show of a node

@@ -3,12 +3,12 @@ package reader
 import (
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/format/serverlog"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // idFromServerLog is the logdir.Broker.IDSource of an id that takeLoggedID has found.

@@ -10,8 +10,8 @@ import (
 	"kafsck/incident/ensemble"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/logs/copywindow"
 	"kafsck/logdir"
+	"kafsck/replica/copywindow"
 )
 
 // joinUnknown puts brokers without a cluster id with the only known cluster.

@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/overlap"
-	"kafsck/internal/base/threshold"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/overlap"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -163,7 +163,7 @@ func readOnce(ctx context.Context, inc *model.Inputs, g *PartitionDirs, tap Tap)
 }
 
 // smallPartition is the size in bytes below which reading the copies in parallel does not pay.
-var smallPartition = threshold.Of[int64](1<<20, 1)
+var smallPartition = budget.Threshold[int64](1<<20, 1)
 
 // Tap is offered the copy that probably leads. The function that it returns sees that log's frames
 // while they are read. If the finished copy has other segments, it was read again without the tap.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/logs/keptend"
 	"kafsck/replica"
+	"kafsck/replica/keptend"
 )
 
 // trimKeptEnds leaves out of a quick run what the ends that kafsck prestart has kept share with their logs. It reports

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/logs/listing"
+	"kafsck/logdir"
 )
 
 // Attempts is how often a partition is read if a running broker keeps replacing its files.
-const Attempts = listing.Attempts
+const Attempts = logdir.ListAttempts
 
 // Replaced reports whether reading a partition has failed, and a running broker has replaced some of its files since.
 func Replaced(p *model.Partition) bool {
@@ -33,7 +33,7 @@ func listAgain(dirs []model.ReplicaDir) []model.ReplicaDir {
 	list := slices.Clone(dirs)
 	replaced := false
 	for i, m := range dirs {
-		if now, isReplaced := listing.Again(m.Dir); now != m.Dir {
+		if now, isReplaced := logdir.ListAgain(m.Dir); now != m.Dir {
 			replaced = replaced || isReplaced
 			list[i].Dir = now
 			list[i].FirstListing = cmp.Or(m.FirstListing, m.Dir)

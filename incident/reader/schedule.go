@@ -3,9 +3,9 @@ package reader
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 )
 
 // bytesPerUnit is how many bytes of logs count as one unit of a Schedule.

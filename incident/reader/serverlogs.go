@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/check"
+	"kafsck/format/serverlog"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
-	"kafsck/serverlog"
 )
 
 // indexServerLogs sorts the lines of --server-log by partition. A file that is not of

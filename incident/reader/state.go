@@ -1,10 +1,10 @@
 package reader
 
 import (
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/ensemble"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
-	"kafsck/internal/admin/clusterstate"
 )
 
 // StateSources lists the stores from which the state of a cluster can be read. Each function returns

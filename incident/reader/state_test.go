@@ -9,15 +9,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/commitment"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/kraft"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -2,7 +2,7 @@ package reader
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 )
 
 // Workers is how many logs are read at once.

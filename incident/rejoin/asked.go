@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // standingOf prefers the running cluster to a stopped broker's own metadata, which end when it went down.

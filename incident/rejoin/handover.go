@@ -3,9 +3,9 @@ package rejoin
 import (
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/kraft"
 )
 
 // hasHandedOver reports whether a replica has shut down cleanly, and only clean elections have dropped its last records.

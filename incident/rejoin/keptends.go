@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"kafsck/incident/model"
-	"kafsck/internal/logs/keptend"
 	"kafsck/logdir"
+	"kafsck/replica/keptend"
 )
 
 func writtenMs(f *logdir.PrestartFile) int64 {

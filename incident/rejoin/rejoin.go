@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/needs"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/incident/needs"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 // The inputs are the disk of broker 1.

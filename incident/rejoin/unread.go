@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/extent"
+	"kafsck/internal/lists"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"sync"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 )
 
 // GroupsAsOf returns the positions and states that __consumer_offsets had at an earlier moment. Every call reads the

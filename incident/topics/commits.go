@@ -8,11 +8,11 @@ import (
 	"strings"
 	"sync"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/internaltopic"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 )
 
 // maxCommits bounds how many commits are kept; a row takes 72 bytes. maxMetadata

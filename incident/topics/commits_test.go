@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internaltopic"
 )
 
 // TestThin: what is dropped is followed by a commit of the same line that proves as much.

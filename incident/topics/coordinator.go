@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica/transactions"
 )

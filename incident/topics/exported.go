@@ -6,9 +6,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"kafsck/broker/groupreset"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Exported describes, for an export, the groups that read p if its log was cut or their commits were lost.

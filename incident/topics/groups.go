@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/wire"
-	"kafsck/internaltopic"
+	"kafsck/internal/wire"
 	"kafsck/replica"
 )
 

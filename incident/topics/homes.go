@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 )
 
 // defaultOffsetsPartitions is Kafka's default of offsets.topic.num.partitions.

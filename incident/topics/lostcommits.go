@@ -3,10 +3,10 @@ package topics
 import (
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 )
 
 // GapCause says why commits may be missing from a partition of __consumer_offsets or __share_group_state.

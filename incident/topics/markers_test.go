@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/scenario"
 	"kafsck/incident/topics"
-	"kafsck/internal/testing/scenario"
 )
 
 // Broker 1 stops with an unreplicated batch at offset 5, and returns by an unclean election. The group has read broker 2's

@@ -6,8 +6,8 @@ import (
 	"sort"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 )
 
 // MovementKind says how a position changed other than by reading. The values appear in JSON.

@@ -3,7 +3,7 @@ package topics
 import (
 	"testing"
 
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
 )
 
 func TestMovements(t *testing.T) {

@@ -3,9 +3,9 @@ package topics
 import (
 	"fmt"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 )
 
 // coordinatorShard identifies a partition of __consumer_offsets.

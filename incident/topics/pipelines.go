@@ -9,9 +9,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"kafsck/broker/groupreset"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Pipeline is a group that commits its offsets inside transactions.

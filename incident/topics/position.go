@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // MeetingKind says how a group's position relates to the log of its partition.

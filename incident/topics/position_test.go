@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"kafsck/epoch"
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/formats/wire"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
+	"kafsck/internal/wire"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )

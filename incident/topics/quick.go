@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/check"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/internaltopic"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 )
 
 // maxRemote bounds how many remote segments are kept.

@@ -1,14 +1,13 @@
 package topics
 
 import (
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/threshold"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/budget"
 	"kafsck/logdir"
 )
 
 // maxRepeats bounds the keys that the collectors of all jobs remember, under the default budget.
-var maxRepeats = threshold.Of(1<<16, 8)
+var maxRepeats = budget.Threshold(1<<16, 8)
 
 // lastCommit is the newest commit with one key, and its row.
 type lastCommit struct {

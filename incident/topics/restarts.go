@@ -3,10 +3,10 @@ package topics
 import (
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/broker/processes"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/processes"
+	"kafsck/internal/lists"
 )
 
 // shortRestart is a start after which a leader gave lost offsets to new records within the same leader epoch, as a single node

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // Skip says whether a group misses records that the leader's log has, or will have.

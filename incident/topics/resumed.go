@@ -4,10 +4,10 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"kafsck/commitment"
+	"kafsck/format/kraft"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 )
 
 // queuedMs is how long a client takes to send the commits that it had queued while its coordinator was away.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func TestWhereAGroupResumed(t *testing.T) {

@@ -3,9 +3,9 @@ package topics
 import (
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // leaderReturn is an unclean election that brought back an earlier leader's log. The offsets [from, to) had other records

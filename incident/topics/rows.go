@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // commitKey identifies a position. Its fields are indexes into commitStore.clusters and names.

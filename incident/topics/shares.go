@@ -5,11 +5,11 @@ import (
 	"slices"
 	"sync"
 
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 )
 
 // shareKey is a share group in one partition.

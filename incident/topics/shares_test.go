@@ -3,7 +3,7 @@ package topics
 import (
 	"testing"
 
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
 )
 
 // The records follow the pattern that Kafka 4.4.0 writes for a share group that was reset in leader epoch 1.

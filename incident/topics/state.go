@@ -1,8 +1,8 @@
 package topics
 
 import (
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/lists"
 )
 
 // groupFold is the state of one group, record by record.

@@ -3,9 +3,9 @@ package topics
 import (
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // StopCause says what keeps a consumer from reading on.

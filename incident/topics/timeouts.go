@@ -1,6 +1,6 @@
 package topics
 
-import "kafsck/internaltopic"
+import "kafsck/format/internaltopic"
 
 // Timeout is a transaction that was aborted after its timeout had passed. The coordinator does that by itself
 // (TransactionCoordinator.abortTimedOutTransactions), and records no reason.

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"sync"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 )
 
 // maxLogged bounds how many transactions of __transaction_state are kept.

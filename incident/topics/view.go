@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/groupreset"
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 )
 
 // GroupPosition is a group's position in a partition, and what it finds there.

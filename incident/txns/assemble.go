@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 )
 
 // skewMs bounds both the clock difference between two brokers and the time needed to write all markers of one

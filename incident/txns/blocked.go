@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica/transactions"
 )
 

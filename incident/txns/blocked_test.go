@@ -8,8 +8,8 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 )

@@ -4,10 +4,10 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/commitment"
+	"kafsck/broker/groupreset"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/groupreset"
 )
 
 // findGone notes whether some records of the partition are, or may be, on no disk.

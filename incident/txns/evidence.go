@@ -6,11 +6,11 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/replica/transactions"
 )
 

@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"kafsck/epoch"
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
 	"kafsck/replica"
 )
 

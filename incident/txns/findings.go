@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/broker/kafkacmd"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica/transactions"
 )
 

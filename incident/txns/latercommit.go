@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

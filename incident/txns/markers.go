@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )

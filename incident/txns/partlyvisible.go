@@ -3,9 +3,9 @@ package txns
 import (
 	"fmt"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

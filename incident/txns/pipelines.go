@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/broker/groupreset"
+	"kafsck/format/internaltopic"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 )
 
 // home returns a partition of __consumer_offsets, or nil.

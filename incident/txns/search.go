@@ -10,7 +10,7 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/transactions"

@@ -8,8 +8,8 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

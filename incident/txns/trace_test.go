@@ -5,10 +5,10 @@ import (
 	"slices"
 	"testing"
 
+	"kafsck/broker/groupreset"
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internaltopic"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )

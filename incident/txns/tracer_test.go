@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 // Broker 2 leads in epoch 1, and broker 1 in epoch 2. Each election is unclean.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"kafsck/broker"
+	"kafsck/broker/kafkacmd"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/transactions"

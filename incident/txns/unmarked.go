@@ -5,8 +5,8 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/records/receipt"
 	"kafsck/replica/transactions"
 )
 

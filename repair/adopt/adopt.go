@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/batch"
+	"kafsck/broker/clusterstate"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/answer/tails"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/producerids"
-	"kafsck/internal/base/words"
+	"kafsck/incident/tails"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/opentxn"
@@ -133,7 +133,7 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 	}
 	t.compacted, t.stamp = t.oldTopic.compacted(), plan.Stamp{LeaderEpoch: adoptedEpoch}
 	if t.mayPredate(b.cluster) {
-		t.stamp.AddToProducerID = producerids.Adopted
+		t.stamp.AddToProducerID = batch.AdoptedProducerIDs
 	}
 	return t, exists, nil
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/internal/testing/plantest"
 	"kafsck/repair/adopt"
+	"kafsck/repair/plantest"
 	"kafsck/repair/reinstate"
 )
 

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/replica"
 )

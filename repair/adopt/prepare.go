@@ -6,14 +6,13 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/clusterstate/successor"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/reinstate"
 	"kafsck/replica"
+	"kafsck/replica/logread"
 )
 
 // NotReady says what must be done on the cluster before a plan can be made.
@@ -40,11 +39,11 @@ func (n *NotReady) Error() string {
 }
 
 // NewTopic describes the topic that must be created to adopt an old one.
-type NewTopic = successor.Topic
+type NewTopic = clusterstate.Successor
 
 // describe returns what the inputs show of the old topic, apart from its replicas.
-func (o *oldTopic) describe() *successor.Old {
-	old := &successor.Old{Topic: o.known, State: o.state, Partitions: min(slices.Max(o.numbers()), math.MaxInt32-1) + 1}
+func (o *oldTopic) describe() *clusterstate.DeletedTopic {
+	old := &clusterstate.DeletedTopic{Topic: o.known, State: o.state, Partitions: min(slices.Max(o.numbers()), math.MaxInt32-1) + 1}
 	for c, p := range o.found {
 		old.LooksCompacted = old.LooksCompacted || reinstate.Compacted(p, c)
 	}

@@ -3,13 +3,13 @@ package adopt
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
+	"kafsck/replica/logread"
 )
 
 // newTopic is the topic that exists now under the name.

@@ -3,11 +3,11 @@ package adopt
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/replica"
 )

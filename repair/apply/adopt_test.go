@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/incident/finding"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair/adopt"
 	"kafsck/repair/plan"

@@ -5,8 +5,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/bundle"
+	"kafsck/internal/rofs"
 )
 
 // bundleFS is the members of an open bundle.

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
 )

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/repair/plan"
 )
 

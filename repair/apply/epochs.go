@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/outfile"
 	"kafsck/repair/epochfile"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/incident"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 	"kafsck/repair"
 )

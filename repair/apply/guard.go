@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/finding"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/checkpoint"
+	"kafsck/incident/finding"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // runInPlace changes the roots themselves.

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/bundle"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

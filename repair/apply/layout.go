@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
+	"kafsck/internal/spans"
 	"kafsck/repair/plan"
 )
 

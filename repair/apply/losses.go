@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/spans"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

@@ -13,7 +13,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

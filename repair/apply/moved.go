@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/checkpoint"
+	"kafsck/format/checkpoint"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

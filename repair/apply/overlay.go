@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 )
 
 // overlay presents a root as an in-place repair would leave it. It combines the unchanged files with the new ones that

@@ -15,8 +15,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/rofs"
 	"kafsck/repair/plan"
 )
 

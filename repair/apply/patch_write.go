@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/files/outfile"
+	"kafsck/internal/outfile"
 	"kafsck/repair/plan"
 )
 

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
-	"kafsck/manifest"
+	"kafsck/format/manifest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/repair/plan"
 	"kafsck/segment"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/replica/producers"
 	"kafsck/segment"

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/testing/fixture"
-	"kafsck/kraft"
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
+	"kafsck/internal/fixture"
 	"kafsck/repair"
 	"kafsck/repair/plan"
 	"kafsck/repair/rebuild"

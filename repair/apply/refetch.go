@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -17,11 +17,11 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/checkpoint"
+	"kafsck/format/manifest"
+	"kafsck/format/restorecall"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
-	"kafsck/manifest"
 	"kafsck/repair/plan"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/manifest"
+	"kafsck/format/manifest"
 	"kafsck/repair/plan"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/repair/plan"
 	"kafsck/repair/salvage"
 )

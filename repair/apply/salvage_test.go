@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/repair/salvage"

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/repair/plan"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/checkpoint"
+	"kafsck/format/checkpoint"
 )
 
 // While a log directory changes, a stand-in takes the place of its meta.properties. Every kind of node reads that file

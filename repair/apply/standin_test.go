@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/checkpoint"
+	"kafsck/format/checkpoint"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

@@ -7,7 +7,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/repair/plan"
 )
 

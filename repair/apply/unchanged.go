@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

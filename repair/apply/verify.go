@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

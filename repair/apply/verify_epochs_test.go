@@ -5,7 +5,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/epoch"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

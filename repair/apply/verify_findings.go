@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/check"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 )

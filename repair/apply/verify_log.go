@@ -4,8 +4,8 @@ import (
 	"context"
 	"path"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/files/rofs"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/replica"

@@ -8,8 +8,8 @@ import (
 	"os"
 	"slices"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/checkpoint"
+	"kafsck/format/restorecall"
 	"kafsck/repair"
 )
 

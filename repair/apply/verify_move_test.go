@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 )
 
 func TestMoveIsVerifiedByItsResult(t *testing.T) {

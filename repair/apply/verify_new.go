@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/check"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/repair/plan"
 )
 

@@ -5,8 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/fit"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/replica"
@@ -44,7 +43,7 @@ func (x *run) verifyPatch(ctx context.Context, r *root, a *plan.Action, dir *log
 		if !slices.ContainsFunc(dir.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == base && s.HasCurrentLog() }) {
 			return x.fail(where, "a broker would not find this segment")
 		}
-		result, err := fit.Check(ctx, dir, base)
+		result, err := replica.CheckFit(ctx, dir, base)
 		switch {
 		case err != nil:
 			return err

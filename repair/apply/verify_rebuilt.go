@@ -6,8 +6,8 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // This seed deletes the newest segment of tx-0, and damages the end of the one before it. Once the indexes of the deleted

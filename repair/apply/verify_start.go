@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/keptend"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
+	"kafsck/replica/keptend"
 )
 
 // verifyStarts predicts the start of every broker that has a root in the result, with its

@@ -7,13 +7,13 @@ import (
 	"io"
 	"math"
 
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // Member is a member of a bundle that holds whole batches.

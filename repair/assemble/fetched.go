@@ -5,8 +5,8 @@ import (
 	"io"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/replica"

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 )
 

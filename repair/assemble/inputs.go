@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/format/manifest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
-	"kafsck/manifest"
 	"kafsck/repair/plan"
 )
 

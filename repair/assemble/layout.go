@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 )
 

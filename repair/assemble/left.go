@@ -3,8 +3,8 @@ package assemble
 import (
 	"cmp"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 )
 
 // WhyLeft returns why a finding is not repaired and what to do instead. refusal is a planner's own reason, or "".

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/check"
-	"kafsck/finding"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
 	"kafsck/repair/assemble"
 )
 

@@ -2,8 +2,8 @@ package assemble
 
 import (
 	"kafsck/diff"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 

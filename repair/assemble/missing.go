@@ -8,13 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/logs/logread"
+	"kafsck/format/bundle"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
+	"kafsck/replica/logread"
 )
 
 // Refused says why no safe plan exists for these inputs, and what to do.

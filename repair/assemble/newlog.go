@@ -3,9 +3,9 @@ package assemble
 import (
 	"fmt"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/base/words"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/segment"

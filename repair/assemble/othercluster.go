@@ -3,7 +3,7 @@ package assemble
 import (
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 )
 

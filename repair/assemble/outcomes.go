@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 	"kafsck/segment"
 )
 

@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"kafsck/broker"
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
+	"kafsck/replica/logread"
+	"kafsck/replica/placement"
 )
 
 // Planner is a plan under construction, with the input directories that it may refer to.

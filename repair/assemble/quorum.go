@@ -6,8 +6,8 @@ import (
 	"path"
 	"strings"
 
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

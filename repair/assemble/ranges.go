@@ -5,9 +5,9 @@ import (
 	"io"
 	"iter"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/replica/logread"
 	"kafsck/segment"
 )
 

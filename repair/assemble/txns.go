@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/logread"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 	"kafsck/replica/transactions"
 )
 

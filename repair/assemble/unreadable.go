@@ -5,8 +5,8 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

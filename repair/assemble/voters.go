@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 )
 

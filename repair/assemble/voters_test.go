@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/repair/carve"
 	"kafsck/segment"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/epochfile"
 	"kafsck/segment"
 )

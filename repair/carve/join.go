@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // step is a possible link from run a to run b, with its score.

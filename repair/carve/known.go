@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/incident"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

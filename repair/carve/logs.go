@@ -9,9 +9,8 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 )
@@ -76,7 +75,7 @@ func (c *imageScan) buildLogs() {
 			l.Dir = l.Partition
 			used[l.Dir] = true
 			named[l.Dir] = 1
-		} else if l.Partition != "" && !strings.HasPrefix(l.Partition, metalog.Topic+"-") {
+		} else if l.Partition != "" && !strings.HasPrefix(l.Partition, logdir.MetadataTopic+"-") {
 			l.Doubts = append(l.Doubts, "another log in this file has the same name; that log is either a diverged replica or a part that cannot be connected to this one")
 			if n := named[l.Partition]; n > 0 && n < maxPlaces {
 				l.Dir, l.Place = l.Partition, n
@@ -117,7 +116,7 @@ func b2i(b bool) int {
 func isPartitionDir(name string) bool {
 	d, err := logdir.ParseDirName(name)
 	// The metadata log is written under another name, since a broker must get the metadata from the quorum.
-	return err == nil && d.State == logdir.Live && path.Base(name) == name && d.Topic != metalog.Topic
+	return err == nil && d.State == logdir.Live && path.Base(name) == name && d.Topic != logdir.MetadataTopic
 }
 
 func pieceOf(r *run) CarvedPiece {

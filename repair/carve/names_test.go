@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair/carve"
 )

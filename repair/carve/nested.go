@@ -3,8 +3,8 @@ package carve
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
+	"kafsck/replica/placement"
 )
 
 // excludeNested sets aside runs that may be a record's value: junk lies on both sides, no offset is missing, and

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
 	"kafsck/replica/block"
 )
 

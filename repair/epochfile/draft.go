@@ -7,8 +7,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/format/checkpoint"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/logread"
 )
 
 // Source says what an entry of leader-epoch-checkpoint is taken from.

@@ -7,15 +7,15 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/format/checkpoint"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/extent"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
+	"kafsck/replica/logread"
 )
 
 // facts are what one copy says about its own leader epochs.

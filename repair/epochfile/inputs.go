@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/segment"

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/check"
+	"kafsck/epoch/remoteepochs"
+	"kafsck/incident/check"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/remoteepochs"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // NoRemoteEpochs is the error for a tiered log whose remote epochs no input has. A file without them must not be written.

@@ -3,8 +3,8 @@ package epochfile_test
 import (
 	"testing"
 
-	"kafsck/internal/testing/plantest"
 	"kafsck/repair/epochfile"
+	"kafsck/repair/plantest"
 )
 
 // Each entry of the new file for broker 1 is given as its epoch, its start offset and its source.

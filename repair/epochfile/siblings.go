@@ -7,9 +7,9 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 )
 
 // sibling is another copy of the partition and what both logs share.

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/splice"
+	"kafsck/diff/splice"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/repair/assemble"
 	"kafsck/repair/epochfile"
 )

@@ -4,13 +4,13 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
+	"kafsck/replica/placement"
 )
 
 // maxDuplicates bounds the duplicates of a hole that are examined one by one, each with its own lookups.

@@ -4,17 +4,17 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/diff/splice"
 	"kafsck/epoch"
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/placement"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // MaxHoles bounds the damaged places of one log that a plan repairs. More are a case for salvage.

@@ -6,15 +6,15 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/tails"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/placement"
+	"kafsck/incident/tails"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // Extended describes a log after it has been extended with batches from other copies.

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"kafsck/broker"
-	"kafsck/internal/answer/tails"
-	"kafsck/internal/testing/plantest"
+	"kafsck/incident/tails"
 	"kafsck/repair/assemble"
 	"kafsck/repair/logedit"
 	"kafsck/repair/plan"
+	"kafsck/repair/plantest"
 	"kafsck/replica"
 )
 

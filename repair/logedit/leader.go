@@ -5,17 +5,17 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/broker/clusterstate"
+	"kafsck/diff/splice"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/placement"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/placement"
 )
 
 // Restoration gives a log back the batches that it had, from the running leader. It uses the proofs of any other patch, but it

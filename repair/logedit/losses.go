@@ -3,13 +3,13 @@ package logedit
 import (
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/diff/splice"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/plantest"
 	"kafsck/repair"
 	"kafsck/repair/plan"
+	"kafsck/repair/plantest"
 )
 
 // logKinds are the actions that change .log files.

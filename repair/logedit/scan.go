@@ -4,11 +4,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // scan reads the log once and decides which bytes to keep.

@@ -5,14 +5,14 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // Segment describes what happens to one .log file.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )

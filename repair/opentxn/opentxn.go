@@ -6,16 +6,16 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident"
 	"kafsck/incident/model"
+	"kafsck/incident/tails"
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/tails"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/logread"
 	"kafsck/replica/transactions"
 )
 

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/answer/tails"
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/plantest"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/incident/tails"
+	"kafsck/internal/logtest"
 	"kafsck/repair/opentxn"
+	"kafsck/repair/plantest"
+	"kafsck/replica/logread"
 )
 
 // state is a record of __transaction_state for producer 7, whose transactions write to t-0 and u-0. Its times are

@@ -1,9 +1,9 @@
 package opentxn
 
 import (
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internaltopic"
 	"kafsck/replica/transactions"
 )
 

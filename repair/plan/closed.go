@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // ClosedSegments summarizes the inputs of a partition directory that no action uses and whose names sort before a given

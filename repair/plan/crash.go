@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"kafsck/internal/admin/groupreset"
+	"kafsck/broker/groupreset"
 )
 
 // AfterCrash describes the partitions whose in-sync replicas all crashed, and what remains to be done for them once the

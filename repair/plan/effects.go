@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/replica/transactions"
 )
 

@@ -4,8 +4,8 @@ import (
 	"path"
 	"strings"
 
-	"kafsck/internal/base/spans"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
+	"kafsck/internal/spans"
 )
 
 // NotHashed is the SHA-256 of an input that was not read in full.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Malformed says that a plan is invalid. No part of it may be carried out.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/words"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/words"
 )
 
 // EditLines sets or removes lines of an offset checkpoint and updates the count. Other lines keep their bytes

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/steps"
-	"kafsck/manifest"
+	"kafsck/format/manifest"
+	"kafsck/internal/steps"
 )
 
 // PlanVersion is the version of the plan's JSON. A plan of another version is refused.

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
 )
 
 // Quorum describes a plan that gives the voters of a KRaft quorum the newest copy of the metadata.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"math"
 
-	"kafsck/internal/admin/clusterstate/successor"
-	"kafsck/internal/formats/wire"
+	"kafsck/broker/clusterstate"
+	"kafsck/internal/wire"
 )
 
 // Rebuilt is the cluster metadata that the rebuild-metadata actions of a plan write. The fields up to
@@ -92,7 +92,7 @@ type RebuiltPartition struct {
 }
 
 // Setting is one key of a configuration.
-type Setting = successor.Setting
+type Setting = clusterstate.SuccessorSetting
 
 // OtherSetting is a dynamic setting of something other than a topic, such as a broker or a group.
 type OtherSetting struct {

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // Carried reports whether the action will be carried out: it is confirmed, or needs no confirmation.

@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // EffectKind is something other than a lost record that an action changes for the broker or its clients.

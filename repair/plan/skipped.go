@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // SkippedLog is the code in Plan.Left of a log whose actions were all left out.

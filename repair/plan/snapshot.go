@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/formats/wire"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/wire"
 )
 
 // The apiKeys of the metadata records that are written (MetadataRecordType).

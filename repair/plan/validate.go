@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/logdir"
 )
 
 // Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
@@ -237,7 +237,7 @@ func (a *Action) exceedsRefetch(e Edit) bool {
 	if e.Op == Line {
 		return e.File != CleanerOffsets || e.Line == nil || e.Line.Offset != nil
 	}
-	isMetadataFile := a.Dir == metalog.Dir && path.Dir(e.File) == a.Dir
+	isMetadataFile := a.Dir == logdir.MetadataDir && path.Dir(e.File) == a.Dir
 	isAllowed := e.File == a.Dir || e.File == CleanerOffsets || isMetadataFile
 	return e.Op != Remove || !isAllowed
 }

@@ -5,7 +5,7 @@ import (
 	"path"
 
 	"kafsck/broker"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/repair/reinstate"

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/releases"
+	"kafsck/internal/lists"
+	"kafsck/internal/releases"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/assemble"

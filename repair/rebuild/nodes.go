@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/serverprops"
-	"kafsck/internal/formats/wire"
+	"kafsck/format/serverprops"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/assemble"

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/kraft"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/answer/tails"
-	"kafsck/internal/files/bundle"
+	"kafsck/format/bundle"
+	"kafsck/incident/tails"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/repair/reinstate"

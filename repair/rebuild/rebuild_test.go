@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/internal/testing/plantest"
 	"kafsck/repair/plan"
+	"kafsck/repair/plantest"
 	"kafsck/repair/rebuild"
 	"kafsck/repair/reinstate"
 )

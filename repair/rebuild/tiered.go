@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/repair/assemble"
 )
 

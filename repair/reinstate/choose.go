@@ -4,11 +4,11 @@ import (
 	"iter"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 )
 
 // Best returns the copy that followed the latest leader or, if other copies continue its log, the longest of those. So

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/testing/plantest"
+	"kafsck/repair/plantest"
 	"kafsck/repair/reinstate"
+	"kafsck/replica/logread"
 )
 
 // The expected truncations are those of a Kafka follower (KIP-101 and KIP-279).

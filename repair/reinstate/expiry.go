@@ -4,15 +4,15 @@ import (
 	"time"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/logs/stored"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/replica/logread"
+	"kafsck/replica/stored"
 )
 
 // Compacted reports whether a copy belongs to a compacted topic. A directory that was set aside has lost its line in

@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/format/bundle"
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/replica"
+	"kafsck/replica/logread"
 )
 
 const endless = math.MaxInt64

@@ -7,13 +7,12 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 )
 
 // unreadable wraps a failed read. No plan is made without that input, because it may be the best copy.
@@ -31,7 +30,7 @@ func failedRead(inc *incident.Incident) error {
 	for _, d := range inc.Case.FailingDirs() {
 		for _, file := range d.Files {
 			// partition.metadata is essential: without the topic id, a directory cannot be matched to a partition.
-			inPartition[path.Join(d.Dir.Path, file)] = path.Dir(file) != "." && path.Dir(file) != metalog.Dir && path.Base(file) != "partition.metadata"
+			inPartition[path.Join(d.Dir.Path, file)] = path.Dir(file) != "." && path.Dir(file) != logdir.MetadataDir && path.Base(file) != "partition.metadata"
 		}
 	}
 	for _, e := range slices.Concat(inc.Case.Errors, inc.Errors) {

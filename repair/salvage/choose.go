@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/epochfile"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // chooseReference picks the copy whose history the result follows.

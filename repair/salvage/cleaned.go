@@ -5,9 +5,9 @@ import (
 	"sort"
 
 	"kafsck/diff"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/repair/assemble"
 	"kafsck/replica"
 	"kafsck/replica/block"

@@ -5,14 +5,14 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/logs/placement"
-	"kafsck/internal/logs/splice"
+	"kafsck/diff/splice"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/repair/epochfile"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
+	"kafsck/replica/placement"
 )
 
 // lineCursor steps through the batches of the line, reading each copy once.

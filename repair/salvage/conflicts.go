@@ -7,13 +7,13 @@ import (
 	"math/bits"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
+	"kafsck/replica/placement"
 )
 
 // maxConflicts limits how many batches are compared with the line at a time, and how many are remembered to avoid

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // fillHoles fills the holes of the line from the other copies. Batches that a damaged header describes come first,

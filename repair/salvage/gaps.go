@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 )

@@ -6,12 +6,12 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
+	"kafsck/replica/placement"
 )
 
 // maxKept limits how many pieces of one file go to lost+found. If there are more, the entire file is kept.

@@ -5,18 +5,18 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/diff/splice"
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/logs/placement"
-	"kafsck/internal/logs/splice"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // partitionBuilder holds the state of salvaging one partition.

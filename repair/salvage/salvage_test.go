@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/plantest"
 	"kafsck/repair/plan"
+	"kafsck/repair/plantest"
 	"kafsck/repair/salvage"
 )
 

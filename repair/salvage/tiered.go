@@ -3,8 +3,8 @@ package salvage
 import (
 	"slices"
 
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logread"
+	"kafsck/internal/lists"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica/block"
+	"kafsck/replica/logread"
 	"kafsck/replica/transactions"
 )
 

@@ -7,12 +7,12 @@ import (
 	"sort"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/placement"
+	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // output is the log of the result.

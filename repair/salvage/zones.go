@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/logs/placement"
 	"kafsck/repair/plan"
 	"kafsck/replica/block"
+	"kafsck/replica/placement"
 )
 
 // zone is a run of a copy's bytes that the result lacks.

@@ -6,9 +6,8 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/files/spill"
+	"kafsck/internal/budget"
+	"kafsck/internal/spill"
 	"kafsck/replica/block"
 )
 
@@ -79,7 +78,7 @@ const (
 )
 
 // MemoryLimit returns how many bytes of memory one table may use.
-func MemoryLimit() int { return budget.PerJob(threshold.Of(tableBytes, 1024)) }
+func MemoryLimit() int { return budget.PerJob(budget.Threshold(tableBytes, 1024)) }
 
 // NewBuilder starts a table that covers the offsets from the given one to the end of the log.
 func NewBuilder(from int64, overflow Overflow) *Builder {

@@ -5,7 +5,7 @@ import (
 	"io"
 	"math"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/readfile"
 	"kafsck/replica/watch"

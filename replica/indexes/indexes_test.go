@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

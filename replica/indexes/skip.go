@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/readfile"
 	"kafsck/segment"

@@ -6,8 +6,8 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

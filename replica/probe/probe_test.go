@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"kafsck/epoch"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

@@ -5,8 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/base/producerids"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/replica/anomaly"
 )
 
@@ -116,7 +115,7 @@ func (w *Watcher) forgotten(p *Producer, h *batch.Header) bool {
 	isDeleted := p.lastEvent() < w.floor || h.BaseOffset < w.floor
 	hasExpired := p.Timestamp >= 0 && h.MaxTimestamp-p.Timestamp >= producerExpiry.Milliseconds()
 	// A restore keeps the original timestamps, so they do not show how long ago the last one ran with the same id.
-	isNewRestore := producerids.IsRestore(h.ProducerID) && h.BaseSequence == 0
+	isNewRestore := batch.IsRestoreProducer(h.ProducerID) && h.BaseSequence == 0
 	return isDeleted || hasExpired || isNewRestore
 }
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/base/budget"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/budget"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"kafsck/batch"
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 	"kafsck/replica/block"
 	"kafsck/segment"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"kafsck/batch"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/block"
 	"kafsck/replica/headers"

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/base/budget"
+	"kafsck/internal/budget"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"

@@ -4,7 +4,7 @@ package readfile
 import (
 	"errors"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

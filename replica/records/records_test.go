@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/replica/anomaly"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/readfile"
 	"kafsck/replica/txnindex"

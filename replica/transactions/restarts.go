@@ -3,12 +3,12 @@ package transactions
 import (
 	"sort"
 
-	"kafsck/internal/base/threshold"
+	"kafsck/internal/budget"
 )
 
 // restartBytes is the minimum distance between two restarts in a segment. It limits their memory to 5 MB for each TB of
 // log.
-var restartBytes = threshold.Of[int64](8<<20, 512)
+var restartBytes = budget.Threshold[int64](8<<20, 512)
 
 // Restart is a batch at which a new Watcher can start and still see, in full, every transaction that ends at or after
 // Marker. It is the first batch of the oldest transaction that was open at that marker.

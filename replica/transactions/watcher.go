@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/budget"
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/budget"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/block"
 	"kafsck/replica/readfile"

@@ -4,7 +4,7 @@ import (
 	"io"
 	"math"
 
-	"kafsck/internal/files/rofs"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/readfile"
 	"kafsck/segment"

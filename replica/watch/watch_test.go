@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 

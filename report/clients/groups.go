@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strconv"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
 )
 
 // Groups prints consumer groups and how their positions fit the logs.

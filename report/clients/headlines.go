@@ -3,8 +3,8 @@ package clients
 import (
 	"fmt"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
 )
 
 func (t *Groups) result() *narrate.GroupResult {

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"strings"
 
+	"kafsck/format/internaltopic"
 	"kafsck/incident/topics"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internaltopic"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
 )
 

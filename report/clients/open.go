@@ -7,12 +7,12 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
 )
 
 // openRow is one open transaction and the copies that hold it.

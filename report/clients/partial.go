@@ -1,9 +1,9 @@
 package clients
 
 import (
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
 )
 
 // partialLines lists the committed transactions that are visible only in part.

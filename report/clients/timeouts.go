@@ -5,8 +5,8 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/spans"
+	"kafsck/internal/visible"
 	"kafsck/replica"
 )
 

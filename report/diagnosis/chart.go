@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/spans"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 const defaultChartWidth = 80

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/report/page"
 )
 

@@ -1,10 +1,10 @@
 package diagnosis
 
 import (
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // This file serves the users of the released Go API, whose Scope has no verdict. Triage then adds up its own.

@@ -10,12 +10,12 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // meaning says what a divergence means for its two brokers.

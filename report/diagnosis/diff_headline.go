@@ -6,9 +6,9 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/verdict"
 )
 
 // pairTotal adds up the divergences of two copies.

@@ -6,18 +6,18 @@ import (
 	"fmt"
 	"strings"
 
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/aligned"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/records/registry"
+	"kafsck/report/aligned"
 	"kafsck/report/page"
+	"kafsck/report/record"
+	"kafsck/report/recordtext"
+	"kafsck/verdict"
 )
 
 // DiffRecords gathers the first records at which replicas differ, in the layout of a unified diff.

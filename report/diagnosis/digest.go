@@ -4,13 +4,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // Digest is the content of a Triage as sentences and steps, for the report and other layouts.

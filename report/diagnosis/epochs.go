@@ -9,13 +9,13 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // Epochs gathers the leader epochs of all partitions.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // forkHeadline says where the replicas of a partition have diverged. Of several pairs it takes the one in which a

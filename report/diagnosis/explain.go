@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/check"
-	"kafsck/internal/base/words"
+	"kafsck/incident/check"
+	"kafsck/internal/words"
 	"kafsck/report/page"
 )
 

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"kafsck/commitment"
-	"kafsck/finding"
+	"kafsck/incident/commitment"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/page"
 )

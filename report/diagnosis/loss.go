@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"io"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/report/page"

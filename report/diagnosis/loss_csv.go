@@ -6,11 +6,11 @@ import (
 	"io"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 var lossColumns = []string{"topic", "partition", "topicId", "verdict", "offsets", "records", "committedRecords", "recoverableRecords",

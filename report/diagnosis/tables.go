@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // tableIndent is less than that of other rows, so that a table of partitions fits 80 columns.

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"testing"
 
-	"kafsck/internal/answer/narrate"
+	"kafsck/verdict/narrate"
 )
 
 func TestTimeSpanCoversTheLastRecord(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/steps"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // A sheet fits its room whatever there is to say, keeps its steps, and says that something was left out.

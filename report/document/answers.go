@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/closing"
+	"kafsck/verdict/narrate"
 )
 
 // answer is one of the questions on the first screen.

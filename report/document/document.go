@@ -6,17 +6,17 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/format/bundle"
 	"kafsck/incident"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/diagnosis"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // Document collects a report. Call Begin, then Add for each partition, then Finish, then HTML or Markdown.

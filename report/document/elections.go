@@ -5,8 +5,8 @@ import (
 
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
+	"kafsck/verdict"
 )
 
 // otherElections are the unclean elections to which no loss is attributed, as kafsck history judges them.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // AddLater adds a partition of the newest inputs to a report on the first evidence. Only the faults since then count.

@@ -1,8 +1,8 @@
 package document
 
 import (
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/verdict"
 )
 
 // unavailable says which topics have partitions without a leader, and whether they lost anything.

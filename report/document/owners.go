@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/closing"
+	"kafsck/verdict/narrate"
 )
 
 // notice is a paragraph for the owner of a topic. It must make sense without the rest of the report,

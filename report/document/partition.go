@@ -5,12 +5,12 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 type partition struct {

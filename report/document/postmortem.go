@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 	"kafsck/report/diagnosis"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/closing"
+	"kafsck/verdict/narrate"
 )
 
 // Recovery is what a postmortem knows beside the first evidence.

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/broker/groupreset"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/answer/closing"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
+	"kafsck/verdict"
+	"kafsck/verdict/closing"
 )
 
 func TestPostmortemAgreesWithTheRestore(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/verdict"
 )
 
 // lesson says what another value of a setting would have done, and which value allowed the loss. The topics stand between the two.

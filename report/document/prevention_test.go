@@ -6,7 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
 )
 
 func TestASettingIsNamedOnlyIfItWouldHaveSavedTheRecords(t *testing.T) {

@@ -12,12 +12,12 @@ import (
 	"strings"
 	texttemplate "text/template"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 var (

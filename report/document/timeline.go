@@ -6,11 +6,11 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/words"
+	"kafsck/verdict"
 )
 
 type timeline struct {

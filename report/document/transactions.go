@@ -1,8 +1,8 @@
 package document
 
 import (
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/verdict/narrate"
 )
 
 // The first screen describes up to fewPartial transactions. More get a section of their own, which has up to shownPartial.

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/report/recordtext"
 	"kafsck/segment"
 )
 

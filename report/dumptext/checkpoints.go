@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strconv"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/report/recordtext"
 )
 
 // This file prints a broker's small text files as tables.

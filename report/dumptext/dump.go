@@ -1,12 +1,12 @@
 package dumptext
 
 import (
-	"kafsck/checkpoint"
+	"kafsck/format/checkpoint"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/dumprecord"
-	"kafsck/internal/logs/indexrows"
 	"kafsck/logdir"
+	"kafsck/records/dumprecord"
 	"kafsck/segment"
+	"kafsck/segment/indexrows"
 )
 
 // Dump prints decoded files. A call to File starts a file, and all calls until the next one belong

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"unicode/utf8"
 
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
+	"kafsck/report/recordtext"
 )
 
 // This file prints the records of internal topics as text. Names and values appear in the order of

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/indexrows"
+	"kafsck/internal/words"
+	"kafsck/report/recordtext"
 	"kafsck/segment"
+	"kafsck/segment/indexrows"
 )
 
 // rowTable prints the entries of an index file or snapshot one at a time, so that the file never

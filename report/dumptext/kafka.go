@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"kafsck/batch"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/javatext"
+	"kafsck/format/javatext"
+	"kafsck/internal/words"
 )
 
 // Kafka writes the lines of kafka-dump-log (org.apache.kafka.tools.DumpLogSegments 4.3.1), byte

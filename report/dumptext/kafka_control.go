@@ -2,7 +2,7 @@ package dumptext
 
 import (
 	"kafsck/batch"
-	"kafsck/internal/formats/javatext"
+	"kafsck/format/javatext"
 )
 
 // appendControl appends the content of a control record as kafka-dump-log prints it.

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/formats/javatext"
-	"kafsck/internal/formats/wire"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
+	"kafsck/format/internaltopic"
+	"kafsck/format/javatext"
+	"kafsck/format/kraft"
+	"kafsck/internal/wire"
 )
 
 // KafkaParser selects how keys and values are printed: either with one decoder class for each, or

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internaltopic"
+	"kafsck/format/internaltopic"
 )
 
 // The limits are those of RemoteLogSegmentMetadata's constructor in Kafka 4.3.1.

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/formats/readable"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/visible"
+	"kafsck/records/readable"
+	"kafsck/records/registry"
+	"kafsck/report/recordtext"
 )
 
 // The colours for a match and for the name of a file are those of GNU grep.

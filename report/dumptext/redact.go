@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // privateFields lists the fields to redact, by kind of log. They hold application data: the

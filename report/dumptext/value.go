@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/jsonpath"
-	"kafsck/internal/formats/readable"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/jsonpath"
+	"kafsck/records/readable"
+	"kafsck/records/registry"
 )
 
 // ValueFormat selects how text output shows keys, values and header values. JSON output uses base64

@@ -3,10 +3,10 @@ package dumptext
 import (
 	"fmt"
 
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/zookeeper"
+	"kafsck/format/zookeeper"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/recordtext"
 )
 
 // ZooKeeperDump prints ZooKeeper's files. Both the text Dump and the JSON Dump implement it.

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // block returns everything about a partition except its name.

@@ -9,13 +9,13 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // Leaders collects, for each partition, what would happen with each replica as leader.

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // leaderTopic adds up the partitions of a topic in which the choice of leader matters.

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/report/page"
 )
 

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // ExportSkipped is a byte range of a log whose records could not be exported.

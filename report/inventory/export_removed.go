@@ -4,17 +4,17 @@ import (
 	"path/filepath"
 
 	"kafsck/broker"
+	"kafsck/broker/clusterstate"
+	"kafsck/broker/kafkacmd"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate/successor"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/adopt"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // OtherTopic is a topic that is not exported because the current topic has the same name.
@@ -44,7 +44,7 @@ type removedTopic struct {
 	why       model.Removal
 	nameTaken bool
 	pending   bool
-	old       successor.Old
+	old       clusterstate.DeletedTopic
 	release   broker.Version
 }
 
@@ -72,7 +72,7 @@ func (e *Export) AddExported(p *model.Partition, why model.Removal) {
 func newRemovedTopic(p *model.Partition, why model.Removal) removedTopic {
 	t := removedTopic{name: p.Topic, id: p.TopicID, why: why, nameTaken: p.NameTaken || p.Removal == "" && p.Metadata.Topic != nil, pending: p.Cluster.DeletionPending(p.Topic)}
 	t.release, _ = p.Cluster.ReleaseFor(broker.Latest, false)
-	t.old = successor.Old{Topic: p.Metadata.Topic, State: p.Cluster.State}
+	t.old = clusterstate.DeletedTopic{Topic: p.Metadata.Topic, State: p.Cluster.State}
 	return t
 }
 

@@ -7,14 +7,13 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/report/jsonline"
 	"kafsck/report/page"
+	"kafsck/report/terminal"
 )
 
 // Listing prints brokers, log directories and partitions for kafsck ls.
@@ -233,7 +232,7 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 				n, size = n+1, size+max(s.Log.Size, 0)
 			}
 		}
-		rows.Add(metalog.Dir, "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Quantity(len(m.Snapshots), "snapshot"))
+		rows.Add(logdir.MetadataDir, "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Quantity(len(m.Snapshots), "snapshot"))
 		for _, f := range m.Unknown {
 			t.note(&rows, tableIndent, unknownProse("", f))
 		}

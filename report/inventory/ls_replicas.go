@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/report/page"
+	"kafsck/report/terminal"
 )
 
 // comparesReplicas reports whether the user has named partitions on a terminal. Each then gets one table with all its

@@ -5,9 +5,9 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/manifest"
+	"kafsck/format/manifest"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
 )
 

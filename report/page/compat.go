@@ -1,8 +1,8 @@
 package page
 
 import (
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // This file serves the users of the released Go API, who give the printers a Scope without a verdict or an answer.

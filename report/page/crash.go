@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // CrashSummary reports each crash that leaves partitions undetermined. It is for verbs whose main subject is not lost

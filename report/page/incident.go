@@ -3,8 +3,8 @@ package page
 import (
 	"slices"
 
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/verdict"
 )
 
 // BodyPad indents the rows below a headline.

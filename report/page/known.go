@@ -3,8 +3,8 @@ package page
 import (
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // KnownLines shows what the --known files list, under the status words RESTORED and KNOWN.

@@ -1,6 +1,6 @@
 package page
 
-import "kafsck/internal/base/visible"
+import "kafsck/internal/visible"
 
 // LeftoverHint says how a verb compares a directory that it has left out because Kafka does not serve it.
 func LeftoverHint(s *Scope, verb string, typed func(path string) string) []string {

@@ -1,9 +1,9 @@
 package page
 
 import (
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
+	"kafsck/verdict/narrate"
 )
 
 // ElectionWarning warns of a forced election that would lose records which are safe now.

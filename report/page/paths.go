@@ -4,14 +4,14 @@ import (
 	"cmp"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/nodes"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
+	"kafsck/verdict"
+	"kafsck/verdict/nodes"
+	"kafsck/verdict/runbook"
 )
 
 // Paths tells the printers how to name inputs and follow-up commands, and how much to show.

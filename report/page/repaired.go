@@ -3,7 +3,7 @@ package page
 import (
 	"slices"
 
-	"kafsck/internal/answer/runbook"
+	"kafsck/verdict/runbook"
 )
 
 // RepairHidesLoss reports whether an applied plan has found committed records that a crash took from every replica. The

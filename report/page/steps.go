@@ -4,10 +4,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // Wait returns the missing disks that may decide what is lost.

@@ -3,9 +3,9 @@ package page
 import (
 	"time"
 
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/report/terminal"
+	"kafsck/verdict"
 )
 
 // Table aligns cells in columns.

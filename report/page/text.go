@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
+	"kafsck/report/terminal"
+	"kafsck/verdict/narrate"
 )
 
 // Wrap is terminal.Wrap.

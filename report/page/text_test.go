@@ -5,9 +5,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
 )
 
 func TestTableAligns(t *testing.T) {

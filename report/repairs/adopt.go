@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 	"kafsck/repair/adopt"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 // maxTopics is how many topics get a line of their own without --full.

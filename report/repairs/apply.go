@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 // Applied prints the result of applying a plan.

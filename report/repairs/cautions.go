@@ -3,8 +3,8 @@ package repairs
 import (
 	"fmt"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/replica/transactions"
 )

@@ -1,9 +1,9 @@
 package repairs
 
 import (
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/steps"
+	"kafsck/internal/steps"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 // This file serves the users of the released Go API, who give the printers a Scope without an answer.

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/planverdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict/planverdict"
 )
 
 // examples is how many partitions, ids or groups a sentence names.

@@ -7,9 +7,9 @@ import (
 	"path"
 	"strings"
 
-	"kafsck/checkpoint"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )

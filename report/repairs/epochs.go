@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/epochfile"
 	"kafsck/report/page"
 )

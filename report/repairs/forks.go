@@ -2,7 +2,7 @@ package repairs
 
 import (
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
+	"kafsck/verdict"
 )
 
 // PlanForks collects the points at which replicas diverge from their leader. A plan never chooses

@@ -6,8 +6,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/planverdict"
-	"kafsck/internal/testing/scenario"
+	"kafsck/incident/scenario"
+	"kafsck/verdict/planverdict"
 )
 
 func TestProvedAndPossibleLossesAreNamedApart(t *testing.T) {

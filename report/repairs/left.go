@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"strings"
 
-	"kafsck/finding"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
 )

@@ -3,10 +3,10 @@ package repairs
 import (
 	"fmt"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/serverprops"
+	"kafsck/format/serverprops"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
 )
 
 // restoring describes a plan that restores a KRaft quorum.

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/broker/clusterstate"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // unrebuilt describes the missing parts of the metadata, except for the ACLs, which are reported first.

@@ -7,15 +7,15 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // Salvage prints what a salvage would do, or did.

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // salvagedTopic adds up the salvaged partitions of one topic.

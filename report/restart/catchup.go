@@ -11,16 +11,16 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"kafsck/broker"
-	"kafsck/commitment"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/report/terminal"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // Catchups prints what followers truncate and fetch, and how long that takes.

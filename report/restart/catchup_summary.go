@@ -7,11 +7,11 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // catchupTopic adds up the replicas of one topic that have to fetch or truncate.

@@ -8,7 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/throttle"
+	"kafsck/verdict/throttle"
 )
 
 func follower(topic string, number int32, id int32, way broker.Way, fetch int64) (f predict.TimedCatchup) {

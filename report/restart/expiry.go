@@ -1,10 +1,10 @@
 package restart
 
 import (
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/broker/clusterstate"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // expires is the verdict on logs that retention empties, by a configured limit or because their timestamps are in seconds.

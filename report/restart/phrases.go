@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // harmlessWork describes the harmless actions of a start in one directory, in a few words.

@@ -7,12 +7,12 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/report/terminal"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // Limits on what is printed by default.

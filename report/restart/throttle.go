@@ -4,16 +4,16 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/kafkacmd"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/terminal"
-	"kafsck/internal/answer/throttle"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/terminal"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/throttle"
 )
 
 // maxTopicCommands is how many topics get commands of their own without --all.

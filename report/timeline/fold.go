@@ -3,7 +3,7 @@ package timeline
 import (
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // importance decides which rows of a long table are shown.

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/kraft"
 	"kafsck/report/page"
 )
 

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // moment is a row of the short timeline.

@@ -5,10 +5,10 @@ import (
 
 	"kafsck/incident/history"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // lossHeadlines reports the losses that no unclean election explains. The headline about elections reports the other

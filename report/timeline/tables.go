@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/history"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/report/page"
+	"kafsck/verdict/narrate"
 )
 
 // partitions shows the partitions that get a block of their own: those with an unclean election, or all if there

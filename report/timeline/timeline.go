@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"kafsck/incident/history"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/report/page"
 )
 

@@ -17,7 +17,7 @@ import (
 // or cli whose "type" field is a constant, or one of the two documents of package repair.
 func loadLines() (map[string]*schema, error) {
 	mode := packages.NeedName | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo
-	loaded, err := packages.Load(&packages.Config{Mode: mode}, "./report/...", "./internal/answer/jsonline", "./cli", "./cli/explain", "./cli/usage", "./repair")
+	loaded, err := packages.Load(&packages.Config{Mode: mode}, "./report/...", "./report/jsonline", "./cli", "./cli/explain", "./cli/usage", "./repair")
 	if err != nil {
 		return nil, err
 	}

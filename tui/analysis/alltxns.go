@@ -9,12 +9,12 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // allTxnsScreen lists the partitions that have transactions, those with hanging or open ones first.

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/history"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
 	"kafsck/tui/batches"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // changeList is the history of one partition, and how each change relates to an unclean election.

@@ -3,12 +3,12 @@ package analysis
 import (
 	"kafsck/broker"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // startRow is a broker, or a partition directory on it.

@@ -8,11 +8,11 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/topics"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // groupsScreen lists the positions of consumer groups, those in trouble first.

@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"strings"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/repair"
+	"kafsck/report/jsonline"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // leadersScreen lists each live replica as a possible leader, best first. The details say what the followers would do

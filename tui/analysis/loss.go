@@ -4,14 +4,14 @@ import (
 	"cmp"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
 	"kafsck/tui/recordlist"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // lossScreen lists the lost ranges with their evidence. Without a leader it lists what each

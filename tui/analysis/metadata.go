@@ -8,14 +8,14 @@ import (
 	"kafsck/incident/history"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
 	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // metadataScreen lists the partitions in the cluster metadata, with their changes of leader. It includes those

@@ -12,12 +12,12 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/tui/files"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // startScreen lists what the next start of every broker would do. Each broker has a row, followed by one for each

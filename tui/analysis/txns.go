@@ -9,12 +9,12 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/replica/transactions"
+	"kafsck/report/jsonline"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // txnsScreen lists the transactions of one copy. Open ones come first, each with the reason why it is or is not

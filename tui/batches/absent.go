@@ -6,13 +6,13 @@ import (
 	"math"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/absence"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/absence"
+	"kafsck/verdict/narrate"
 )
 
 // answer says why a log has no record at an offset. It is empty if there is one.

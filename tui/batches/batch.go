@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/finding"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/incident/finding"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/segment"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // batchScreen shows the fields of one frame beside its bytes. A selection on one side is

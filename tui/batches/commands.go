@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"kafsck/epoch"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/ui"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"kafsck/batch"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/ui"
 )
 

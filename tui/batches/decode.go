@@ -9,9 +9,9 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
+	"kafsck/report/record"
 	"kafsck/segment"
 	"kafsck/tui/ui"
 )

@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/wire"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
+	"kafsck/report/record"
 	"kafsck/segment"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // space says which bytes a field's positions refer to.

@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
-	"kafsck/query"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
+	"kafsck/records/query"
+	"kafsck/report/jsonline"
+	"kafsck/report/recordtext"
 	"kafsck/segment"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // frameLevel returns the severity of a frame. If gaps is set, missing offsets are expected, as in a compacted log.

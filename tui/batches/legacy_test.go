@@ -8,12 +8,12 @@ import (
 	"testing/fstest"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/logseek"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/segment"
+	"kafsck/verdict/narrate"
 )
 
 // TestOldRecordsAreTruth: the records of messages and wrappers of formats 0 and 1 are those

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )

@@ -7,9 +7,9 @@ import (
 	"io"
 	"maps"
 
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/ui"
 )
 

@@ -9,12 +9,12 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/replica"
+	"kafsck/report/jsonline"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/jsonline"
 	"kafsck/segment"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // The width that the tree needs beside the bytes.

@@ -3,8 +3,8 @@ package batches
 import (
 	"context"
 
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/ui"
 )
 

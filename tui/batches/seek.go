@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"kafsck/internal/logs/logseek"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/ui"
 )
 

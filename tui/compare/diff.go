@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/aligned"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/aligned"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )

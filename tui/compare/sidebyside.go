@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/aligned"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/aligned"
 	"kafsck/tui/recordview"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 func (s *diffScreen) View(w, h int, st *ui.Theme) string {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/answer/aligned"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
+	"kafsck/report/aligned"
 	"kafsck/tui/ui"
 )
 

@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // entriesScreen shows an index file or a producer snapshot as a table. Enter opens the batch that

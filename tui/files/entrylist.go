@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/indexrows"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
+	"kafsck/segment/indexrows"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // maxEntries limits the number of entries in memory. The screen says so when a file has more.

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/segment"
 )
 

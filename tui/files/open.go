@@ -5,11 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
@@ -65,7 +64,7 @@ func fileNamed(w *state.Session, path string) (*logdir.Partition, *logdir.File) 
 		}
 		for f := range ld.AllFiles() {
 			if f.Path == path && !f.Mode.IsDir() {
-				return &logdir.Partition{LogDir: ld, Topic: metalog.Topic}, f
+				return &logdir.Partition{LogDir: ld, Topic: logdir.MetadataTopic}, f
 			}
 		}
 	}
@@ -80,7 +79,7 @@ func (d directory) open(f *logdir.File, position int64) ui.Screen {
 			return batches.NewList(d.w, l, logseek.Target{})
 		}
 	case logdir.KindMetadataSnapshot, logdir.KindBootstrap:
-		if d.part.Topic == metalog.Topic { // the topic decides how the records are decoded
+		if d.part.Topic == logdir.MetadataTopic { // the topic decides how the records are decoded
 			return batches.NewList(d.w, batches.SnapshotLog(d.part, f), logseek.Target{})
 		}
 	case logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot:

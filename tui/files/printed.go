@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // Printed shows the text of a command line by line. It is for files that have no partition around them.

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/segment"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // segmentRow is a row of the segments screen. It stands for a segment or for a single file.

@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/replica"
 	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // segmentsScreen lists the segments and the other files of a partition directory. Tab switches to a

@@ -3,8 +3,8 @@ package logmap
 import (
 	"slices"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // farthestMove is the number of columns by which a mark may move to make room for others.

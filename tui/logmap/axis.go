@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
 )
 
 // tolerance is the share of a log's period by which its timestamps may step back. The clocks of producers always differ a

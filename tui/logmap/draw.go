@@ -3,9 +3,9 @@ package logmap
 import (
 	"time"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // Height is the number of lines of a map.

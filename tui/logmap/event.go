@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/verdict/narrate"
 )
 
 // Kind is what happened at an event. At one offset, the events are in this order.

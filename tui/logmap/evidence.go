@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/kraft"
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
+	"kafsck/verdict/narrate"
 )
 
 // Evidence is what is known about a log apart from its survey.

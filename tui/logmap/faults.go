@@ -1,9 +1,9 @@
 package logmap
 
 import (
-	"kafsck/internal/answer/narrate"
 	"kafsck/replica/anomaly"
 	"kafsck/segment"
+	"kafsck/verdict/narrate"
 )
 
 // faultName says what is wrong with some bytes of a .log, and how serious that is.

@@ -7,8 +7,8 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/segment"
 )
 

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
+	"kafsck/replica/visibility"
+	"kafsck/verdict/narrate"
 )
 
 // Limits are the offsets that bound what consumers get of a log. The zero value has none.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 

@@ -9,15 +9,15 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
-	"kafsck/internal/logs/visibility"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internal/testing/rofstest"
-	"kafsck/kraft"
+	"kafsck/format/bundle"
+	"kafsck/format/kraft"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
+	"kafsck/internal/rofstest"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
+	"kafsck/replica/visibility"
 	"kafsck/tui/ui"
 )
 

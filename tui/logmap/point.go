@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

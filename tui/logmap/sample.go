@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // Each state has its own sign, so that none depends on a colour. The bars of a partition use the same ones.

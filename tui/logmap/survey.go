@@ -6,11 +6,11 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 	"kafsck/replica/anomaly"
 	"kafsck/segment"
+	"kafsck/verdict/narrate"
 )
 
 // These limit the memory of a survey. Beyond allBatches, it keeps one batch for each of thinnedBatches equal parts of the log.

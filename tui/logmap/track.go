@@ -3,9 +3,9 @@ package logmap
 import (
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // track is the line of events.

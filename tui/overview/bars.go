@@ -6,9 +6,9 @@ import (
 	"sort"
 
 	"kafsck/epoch"
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // scale places offsets on columns: low is at column 0, high at column room. It may

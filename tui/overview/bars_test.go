@@ -8,8 +8,8 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"kafsck/epoch"
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 func TestBars(t *testing.T) {

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // legendText wraps only between its entries. A sign that the map of a log has too means the same there.

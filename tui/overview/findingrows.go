@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"strconv"
 
-	"kafsck/check"
-	"kafsck/finding"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/report/jsonline"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 func severityColumn(get func(row int) finding.Severity) ui.Column {

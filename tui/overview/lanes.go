@@ -8,10 +8,10 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/tui/state"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // lanesOf returns one bar for each copy of a partition.

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
 	"kafsck/replica"
 	"kafsck/tui/state"
+	"kafsck/verdict/narrate"
 )
 
 func TestSeveralLossesAreNumbered(t *testing.T) {

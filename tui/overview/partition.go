@@ -7,14 +7,14 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/tui/batches"
 	"kafsck/tui/files"
 	"kafsck/tui/recordlist"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // partitionScreen shows the replicas of a partition as bars on a common offset axis, with a table below. Both have the

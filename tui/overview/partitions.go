@@ -7,14 +7,14 @@ import (
 
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/replica"
+	"kafsck/report/jsonline"
 	"kafsck/tui/recordlist"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // partitionsScreen lists the partitions of a topic, or of all topics, with a column for each broker.

@@ -6,10 +6,10 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
+	"kafsck/report/jsonline"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // copyRows lists the copies of a partition.

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/tui/batches"
 	"kafsck/tui/recordlist"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // topicsScreen is the first screen: the verdict, what to do now, and a row for each topic. It owns

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"unicode"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 func TestCutKeepsWholeClauses(t *testing.T) {

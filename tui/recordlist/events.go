@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
 	"kafsck/tui/logmap"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // reachedEvent is the event of the last jump, and the row that it has led to.

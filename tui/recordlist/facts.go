@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"kafsck/incident/txns"
-	"kafsck/internal/answer/absence"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/logs/visibility"
+	"kafsck/replica/visibility"
+	"kafsck/report/record"
+	"kafsck/segment"
 	"kafsck/tui/ui"
+	"kafsck/verdict/absence"
 )
 
 // rowFacts are the reasons why consumers may not get the record of a row.
@@ -53,7 +53,7 @@ func lookUpOutcomes(rows []*row) ui.Task {
 		ui.Progress(ctx, "checking the records", 0, false)
 		var failed error
 		for _, r := range rows {
-			facts, err := r.decidingSource(ctx).lookUp(ctx, (*records.Record)(r.record))
+			facts, err := r.decidingSource(ctx).lookUp(ctx, (*segment.Record)(r.record))
 			if ctx.Err() != nil {
 				return outcomesFound{ui.ErrStopped}
 			}
@@ -81,7 +81,7 @@ func (r *row) decidingSource(ctx context.Context) *source {
 	return r.source
 }
 
-func (s *source) lookUp(ctx context.Context, r *records.Record) (visibility.Facts, error) {
+func (s *source) lookUp(ctx context.Context, r *segment.Record) (visibility.Facts, error) {
 	s.lookupLock.Lock()
 	defer s.lookupLock.Unlock()
 	if s.lookup == nil {

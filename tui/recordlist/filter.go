@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/lazy"
+	"kafsck/internal/parse"
+	"kafsck/internal/visible"
 	"kafsck/tui/ui"
 )
 

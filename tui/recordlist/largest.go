@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/tui/ui"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/lists"
+	"kafsck/internal/logtest"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )

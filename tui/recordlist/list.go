@@ -8,14 +8,14 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
 	"kafsck/tui/logmap"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // windowRows bounds the rows in memory.

@@ -12,13 +12,13 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/incident/txns"
-	"kafsck/internal/logs/logseek"
-	"kafsck/internal/logs/visibility"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
+	"kafsck/records/export"
+	"kafsck/replica/visibility"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/answer/record"
-	"kafsck/internal/logs/logseek"
+	"kafsck/logdir/logseek"
+	"kafsck/report/record"
 )
 
 // A page ends after pageRows rows or pageBytes bytes, whichever comes first.

@@ -1,8 +1,8 @@
 package recordlist
 
 import (
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/ui"
 )
 

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/pattern"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/records/pattern"
+	"kafsck/report/record"
 	"kafsck/segment"
 	"kafsck/tui/recordview"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // besideFrom is the width from which the preview can stand beside the list and not below it.

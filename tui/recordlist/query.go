@@ -7,15 +7,15 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/pattern"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/keyform"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/search"
-	"kafsck/query"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/pattern"
+	"kafsck/records/query"
+	"kafsck/records/readable"
+	"kafsck/records/search"
+	"kafsck/report/record"
+	"kafsck/segment"
 	"kafsck/tui/ui"
 )
 
@@ -55,7 +55,7 @@ func KeyQuery(text string) (Query, error) {
 	if key, isHex := visible.ParseHex(text); isHex {
 		q.keys = append(q.keys, []byte(key))
 	}
-	for _, form := range keyform.Printed(text) {
+	for _, form := range readable.PrintedKeys(text) {
 		q.keys = append(q.keys, []byte(form.Key))
 	}
 	return q, nil
@@ -146,7 +146,7 @@ func searchLog(s *source, q search.Query, typed string) search.Log {
 	if s.bounded() {
 		log.Offsets = search.Range{Given: true, First: s.from, Last: s.to - 1}
 	}
-	log.Describes = func(r *records.Record) bool {
+	log.Describes = func(r *segment.Record) bool {
 		own := s.decoder.Own((*record.Record)(r))
 		switch {
 		case own == nil:

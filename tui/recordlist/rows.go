@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/report/record"
 	"kafsck/segment"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // row is a record, or a gap between records. It does not change once a screen has it.

@@ -8,11 +8,11 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/report/record"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // SaveOffer offers the marked records. Without marks it offers the lost records if the cursor is on

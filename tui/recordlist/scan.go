@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/words"
-	"kafsck/internal/search"
+	"kafsck/internal/words"
+	"kafsck/records/search"
 	"kafsck/replica"
+	"kafsck/report/record"
 	"kafsck/segment"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"

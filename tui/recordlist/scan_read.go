@@ -5,11 +5,10 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/internal/answer/record"
-	"kafsck/internal/logs/records"
-	"kafsck/internal/logs/visibility"
-	"kafsck/internal/search"
 	"kafsck/logdir"
+	"kafsck/records/search"
+	"kafsck/replica/visibility"
+	"kafsck/report/record"
 	"kafsck/segment"
 )
 
@@ -34,7 +33,7 @@ func (s *scan) plan(ctx context.Context, partitions []*partition, dirs map[*part
 // filesOf describes each segment of a source.
 func (s *scan) filesOf(ctx context.Context, c *source) (files []*search.File) {
 	log := searchLog(c, s.prepared, s.query.text)
-	log.TransactionOf = func(r *records.Record) visibility.TransactionState {
+	log.TransactionOf = func(r *segment.Record) visibility.TransactionState {
 		facts, _ := c.lookUp(ctx, r) // After a failure the outcome is unknown, which the search reports.
 		return facts.Transaction
 	}

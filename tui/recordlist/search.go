@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // area holds the logs of a list, so that they can be searched.

@@ -12,16 +12,16 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/query"
+	"kafsck/records/query"
 	"kafsck/replica"
+	"kafsck/replica/visibility"
+	"kafsck/report/record"
 	"kafsck/tui/batches"
 	"kafsck/tui/logmap"
 	"kafsck/tui/state"
+	"kafsck/verdict/narrate"
 )
 
 // source is the offsets [from, to) of one log. Tasks share it.

@@ -8,15 +8,15 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/logs/logseek"
+	"kafsck/format/bundle"
+	"kafsck/internal/words"
+	"kafsck/logdir/logseek"
+	"kafsck/report/record"
 	"kafsck/segment"
 	"kafsck/tui/batches"
 	"kafsck/tui/logmap"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // place is where a record lies in a log. Offsets would not do: damage can repeat or reorder them.

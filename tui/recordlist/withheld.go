@@ -3,9 +3,9 @@ package recordlist
 import (
 	"fmt"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/logs/visibility"
+	"kafsck/replica/visibility"
 	"kafsck/tui/logmap"
+	"kafsck/verdict/narrate"
 )
 
 // limits returns those that apply to a row. It has none in the results of a search, whose rows have their own facts, and none if

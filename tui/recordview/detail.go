@@ -8,18 +8,18 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/dumprecord"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/answer/recordtext"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/pattern"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/readable"
-	"kafsck/internal/formats/registry"
-	"kafsck/internal/logs/records"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/dumprecord"
+	"kafsck/records/pattern"
+	"kafsck/records/readable"
+	"kafsck/records/registry"
+	"kafsck/report/record"
+	"kafsck/report/recordtext"
+	"kafsck/segment"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // Limits on how much of one record is laid out.
@@ -99,7 +99,7 @@ func (t *layout) origin(r *record.Record) {
 	h := r.Header()
 	facts := []string{"no timestamp"}
 	if r.Timestamp != -1 {
-		facts[0] = fmt.Sprintf("%s %s", dumprecord.Of((*records.Record)(r)).TimestampType, ui.Timestamp(r.Timestamp))
+		facts[0] = fmt.Sprintf("%s %s", dumprecord.Of((*segment.Record)(r)).TimestampType, ui.Timestamp(r.Timestamp))
 	}
 	if r.Legacy != nil {
 		facts = append(facts, fmt.Sprintf("message format %d", r.Legacy.Magic))

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
+	"kafsck/report/record"
 	"kafsck/segment"
 	"kafsck/tui/ui"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
 	"kafsck/tui/ui"
 )
 

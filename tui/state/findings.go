@@ -3,7 +3,7 @@ package state
 import (
 	"unique"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 )
 
 // FindingRef is the small part that is kept of every finding, since a healthy cluster of 100,000 partitions has half a

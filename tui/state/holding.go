@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
 	"kafsck/replica"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // Holding says whether a copy, or a broker, has the lost records of its partition.

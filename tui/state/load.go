@@ -5,19 +5,19 @@ import (
 	"context"
 	"slices"
 
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/logs/ownlog"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/logdir/ownlog"
 	"kafsck/repair/plan"
+	"kafsck/report/record"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // results is what one pass over all partitions has found so far.

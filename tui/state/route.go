@@ -1,8 +1,8 @@
 package state
 
 import (
+	"kafsck/format/internaltopic"
 	"kafsck/incident/model"
-	"kafsck/internaltopic"
 	"kafsck/tui/ui"
 )
 

@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/internal/base/lazy"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lazy"
+	"kafsck/internal/words"
 )
 
 // Selection names the records that the export is to write.

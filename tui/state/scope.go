@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/verdict"
 )
 
 // Scope is the part of the inputs that a search or a list covers: one partition, one topic, or all.

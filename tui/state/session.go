@@ -7,18 +7,18 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
-	"kafsck/internal/answer/record"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/formats/registry"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
+	"kafsck/records/registry"
+	"kafsck/report/record"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // Session is what all screens share. It belongs to the goroutine of Update and View;

@@ -6,12 +6,12 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/report/jsonline"
 	"kafsck/tui/ui"
+	"kafsck/verdict/narrate"
 )
 
 // Subject is the partition that a screen is about, with its analysis.

@@ -3,12 +3,12 @@ package state
 import (
 	"slices"
 
-	"kafsck/finding"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // Summary is what is kept of every analysed partition. It is small, since there may be 100,000 of

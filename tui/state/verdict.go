@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 	"kafsck/repair/plan"
 	"kafsck/tui/ui"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+	"kafsck/verdict/runbook"
 )
 
 // Statements returns the verdict so far, worst first. The result is never empty. The label of a headline is its status

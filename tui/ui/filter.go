@@ -10,11 +10,11 @@ import (
 	"time"
 	"unicode"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/pattern"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/parse"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/pattern"
+	"kafsck/verdict/narrate"
 )
 
 // filter is the parsed text after "/". All terms must hold:

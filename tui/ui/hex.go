@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/logs/logseek"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/logdir/logseek"
 )
 
 // HexPane shows bytes in hex and as ASCII, with a cursor and a highlighted range.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"math"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/verdict/narrate"
 )
 
 // Content is what a List shows. All text is raw, and every field is optional.

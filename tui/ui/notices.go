@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
+	"kafsck/verdict/narrate"
 )
 
 // Headline wraps raw text to at most n lines in the colour of a level.

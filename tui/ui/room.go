@@ -3,7 +3,7 @@ package ui
 import (
 	"slices"
 
-	"kafsck/internal/base/lazy"
+	"kafsck/internal/lazy"
 )
 
 const millisWidth = len(".000")

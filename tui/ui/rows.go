@@ -3,10 +3,10 @@ package ui
 import (
 	"time"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/query"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/query"
+	"kafsck/verdict/narrate"
 )
 
 // Rows is the content of a table. All text is raw: the table escapes it. Long lists are sorted,

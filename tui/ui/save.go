@@ -9,8 +9,8 @@ import (
 	"io"
 	"iter"
 
-	"kafsck/internal/answer/jsonline"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/visible"
+	"kafsck/report/jsonline"
 )
 
 // Saver returns a function that writes the rows in order; a nil order means all.

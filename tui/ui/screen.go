@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"kafsck/internal/base/parse"
+	"kafsck/internal/parse"
 )
 
 // Screen is one view. Its methods are called from one goroutine, and must not block or read files. Only the tasks that

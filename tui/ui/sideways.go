@@ -1,8 +1,8 @@
 package ui
 
 import (
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
 )
 
 // The arrows move from column to column. In the last one, they scroll its text by half its width, as less does.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"kafsck/internal/base/pattern"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
+	"kafsck/records/pattern"
 )
 
 // Table shows rows in a window, and requests only the visible ones. Screens embed it.

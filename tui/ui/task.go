@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // Width returns the width of s in cells, not counting our own escape sequences.

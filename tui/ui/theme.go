@@ -4,7 +4,7 @@ import (
 	"os"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
+	"kafsck/verdict/narrate"
 )
 
 // Theme holds the styles that are passed to every view. It mostly uses the terminal's own 16 colours, so that they suit its

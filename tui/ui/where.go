@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/base/lists"
-	"kafsck/query"
+	"kafsck/internal/lists"
+	"kafsck/records/query"
 )
 
 // A filter that begins with "=" is a condition in the language of --where (package query).

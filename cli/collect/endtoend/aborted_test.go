@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 	"kafsck/replica"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/bundle"
+	"kafsck/internal/fixture"
 )
 
 // version1 holds bundles of the recording unclean-election in format version 1. Never write them again.

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"kafsck/incident/model"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // longLog describes a replica of t-0 with two records in each batch, too long for full detail.

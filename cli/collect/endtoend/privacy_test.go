@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
-	"kafsck/internaltopic"
-	"kafsck/kraft"
+	"kafsck/format/internaltopic"
+	"kafsck/format/kraft"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 func unpacked(t *testing.T, dir string, flags ...string) (all []byte) {

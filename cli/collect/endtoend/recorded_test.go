@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
+	"kafsck/internal/fixture"
 )
 
 var brokerFolder = regexp.MustCompile(`^(broker-?|b)\d+$`)

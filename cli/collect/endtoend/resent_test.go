@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // Broker 1 stops with an unreplicated batch, which its producer sends again to broker 2. Broker 1 is then elected uncleanly.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/logtest"
 )
 
 // Retention has deleted the first segment of broker 1, and a truncation the last one. The offsets between them are in

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/testing/fixture"
-	"kafsck/internal/testing/logtest"
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // A quick collection reads more of the broker that has restarted, so the equal replicas seem to differ in size.

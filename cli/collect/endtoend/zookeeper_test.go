@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/files/bundle"
-	"kafsck/internal/testing/fixture"
+	"kafsck/format/bundle"
+	"kafsck/internal/fixture"
 )
 
 func TestZooKeeperBundles(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"github.com/magiconair/properties"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"kafsck/internal/files/textfile"
+	"kafsck/format/textfile"
 )
 
 // Config is how to connect to a cluster.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // general are the properties that are used with every protocol.

@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 const (

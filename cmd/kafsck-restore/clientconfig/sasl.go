@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 var saslProperties = []string{"sasl.mechanism", "sasl.jaas.config"}

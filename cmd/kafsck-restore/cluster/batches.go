@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/logs/fetched"
+	"kafsck/broker/fetched"
+	"kafsck/format/restorecall"
 )
 
 // Batches answers with parts of a leader's log, as a read_uncommitted consumer gets them. It never follows an election, because

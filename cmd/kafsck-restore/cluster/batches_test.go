@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/batch"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 )
 
 func TestBatchesComeFromTheSurveyedLeader(t *testing.T) {

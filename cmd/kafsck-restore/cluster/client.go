@@ -26,7 +26,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"kafsck/cmd/kafsck-restore/clientconfig"
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // Client is a connection to a cluster.

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // The leader of each partition of these topics is a coordinator.

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/admin/groupreset"
+	"kafsck/broker/groupreset"
 )
 
 // Place is a partition of a live topic.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 )
 
 // Health returns which brokers are up, and how many partitions lack a leader or a replica. It asks each broker, because

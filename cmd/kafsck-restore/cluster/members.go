@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/words"
+	"kafsck/broker/groupreset"
+	"kafsck/internal/words"
 )
 
 // AwaitStopped waits until some groups have no members, and reports whether any has lost them. A consumer that was

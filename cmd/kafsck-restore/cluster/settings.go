@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/files/incidentdir"
+	"kafsck/format/incidentdir"
 )
 
 // Settings returns the dynamic settings of topics and brokers. It leaves out deleted topics and brokers that are down.

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/logdir"
 )
 
 // A survey only reads. Each of its requests names all partitions that one broker is asked about.
@@ -270,7 +270,7 @@ func (s *survey) readQuorum(ctx context.Context, broker kmsg.Requestor, v versio
 		return
 	}
 	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metalog.Topic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: logdir.MetadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	response, err := ask[*kmsg.DescribeQuorumResponse](ctx, broker, request)
 	if err != nil || response.ErrorCode != 0 {
 		return

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/lists"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/base/lists"
+	"kafsck/internal/lists"
 )
 
 // readLogDirs asks each running broker for its logs. That list does not depend on the user's rights on topics, so it also

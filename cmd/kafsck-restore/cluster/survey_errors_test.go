@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 )
 
 // answerWith replaces the answers to one kind of request, unless fill returns false.

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
 )
 
 // fake is a cluster of broker 0, in which time passes only while everything waits.

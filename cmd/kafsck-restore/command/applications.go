@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 // statement says what an application needs, what its owner has to check, and what becomes of its local state.

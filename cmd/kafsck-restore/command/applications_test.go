@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/export"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
+	"kafsck/records/export"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"kafsck/cmd/kafsck-restore/cluster"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
 )
 
 // healthTimeout is short, because the caller asks again.

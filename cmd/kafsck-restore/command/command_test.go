@@ -21,10 +21,10 @@ import (
 
 	"kafsck/batch"
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/export"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/exit"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
+	"kafsck/replica/visibility"
 )
 
 // Topics with this setting get one record in each batch.

@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/exit"
+	"kafsck/records/receipt"
 )
 
 // requireFacts compares the receipt's position of a group in orders-0.

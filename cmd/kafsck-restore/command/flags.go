@@ -17,13 +17,13 @@ import (
 
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/parse"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/incidentdir"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/parse"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // options are the command line.

@@ -13,10 +13,10 @@ import (
 
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/outfile"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
+	"kafsck/internal/words"
 )
 
 // askedFile is where a folder keeps the changes of settings that a restore has asked for and not yet set back.

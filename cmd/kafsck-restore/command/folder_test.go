@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/exit"
+	"kafsck/replica/visibility"
 )
 
 // useFolder makes the following runs take the incident's folder, with a plan that has the given transactions and resets.

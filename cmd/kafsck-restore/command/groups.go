@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 )
 
 const resetFlag = "--reset-groups"

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // commit sets the position in orders-0 of a group whose members have stopped.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kafsck/internal/logs/visibility"
+	"kafsck/replica/visibility"
 )
 
 // The export is from before the start, and has the offsets 2 to 4 that the shortest replica lacked. The crashed leader

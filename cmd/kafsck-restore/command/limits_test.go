@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"kafsck/batch"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // requireText fails unless the output has each text, wherever its lines are wrapped.

@@ -3,9 +3,9 @@ package command
 import (
 	"testing"
 
-	"kafsck/export"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/exit"
+	"kafsck/records/export"
+	"kafsck/replica/visibility"
 )
 
 func TestRecordsOfMissedTombstonesAreSentOnlyOnRequest(t *testing.T) {

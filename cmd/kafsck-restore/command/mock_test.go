@@ -19,9 +19,9 @@ import (
 
 	"kafsck/batch"
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/export"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
+	"kafsck/replica/visibility"
 )
 
 const clusterID = "theClusterOfTheExport0"

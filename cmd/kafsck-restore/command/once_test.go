@@ -18,9 +18,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"kafsck/batch"
-	"kafsck/export"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/exit"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 )
 
 // A broker that has forgotten the producer id would append a repeated request a second time.

@@ -2,7 +2,7 @@ package command
 
 import (
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/words"
+	"kafsck/internal/words"
 )
 
 const duplicatesFlag = "--duplicates"

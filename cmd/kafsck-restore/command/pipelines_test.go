@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/logs/visibility"
+	"kafsck/broker/groupreset"
+	"kafsck/internal/exit"
+	"kafsck/replica/visibility"
 )
 
 const copierID = 77

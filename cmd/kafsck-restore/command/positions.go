@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 )
 
 // shownPositions is how many partitions are listed for each group.

@@ -12,8 +12,8 @@ import (
 
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // The phases of a run.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/exit"
+	"kafsck/broker/groupreset"
+	"kafsck/internal/exit"
 )
 
 // An export is cut after each of its records, with and without an overlap, and its parts get either order.

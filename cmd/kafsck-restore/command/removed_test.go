@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"kafsck/export"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/exit"
+	"kafsck/records/export"
+	"kafsck/replica/visibility"
 )
 
 const earlierTopicID = "l1NJhu2tRWerdFUtfRitcQ"

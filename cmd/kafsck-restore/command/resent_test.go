@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/export"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
+	"kafsck/replica/visibility"
 )
 
 // numbered gives lost records a leader epoch, and the sequence numbers of one producer from first on.

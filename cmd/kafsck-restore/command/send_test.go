@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/batch"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // The rate puts each record into a batch of its own.

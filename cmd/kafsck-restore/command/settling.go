@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // planWithStoppedGroups plans the restore. If it is going to be carried out, and needs groups to be stopped that still

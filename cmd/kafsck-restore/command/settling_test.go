@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/batch"
-	"kafsck/internal/base/exit"
+	"kafsck/internal/exit"
 )
 
 // removeLeader makes the metadata show a topic without a leader, for as long as absent says so.

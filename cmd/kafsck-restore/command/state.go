@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/words"
 )
 
 // stateLines says what the live check has found.

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/exit"
+	"kafsck/records/receipt"
+	"kafsck/replica/visibility"
 )
 
 // begin leaves a transaction open in a topic, and returns its first record.

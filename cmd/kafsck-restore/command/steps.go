@@ -6,13 +6,13 @@ import (
 	"strconv"
 
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/task"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/formats/receipt"
+	"kafsck/format/incidentdir"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 )
 
 // rerun is the step that runs this command again, with more flags.

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"kafsck/cmd/kafsck-restore/restore"
-	"kafsck/internal/base/exit"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/exit"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 )
 
 // maxRows is how many topics, partitions or problems are listed.

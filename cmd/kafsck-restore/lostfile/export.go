@@ -16,10 +16,10 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/export"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/files/textfile"
-	"kafsck/internal/formats/receipt"
+	"kafsck/broker/groupreset"
+	"kafsck/format/textfile"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 )
 
 // Export is the content of an export or a plan, or of several after Merge. Close it to remove the temporary file.

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"io"
 
-	"kafsck/export"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/files/textfile"
-	"kafsck/internal/formats/receipt"
+	"kafsck/broker/groupreset"
+	"kafsck/format/textfile"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
 )
 
 // maxLine is the longest line in bytes. It holds a record of several times Kafka's largest request.

@@ -8,9 +8,9 @@ import (
 	"reflect"
 	"slices"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/broker/groupreset"
+	"kafsck/records/receipt"
+	"kafsck/replica/visibility"
 )
 
 // Merge returns the plans and exports of an incident, given newest first, as one export that has each record once.

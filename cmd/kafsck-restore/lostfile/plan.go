@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/files/textfile"
+	"kafsck/broker/groupreset"
+	"kafsck/format/incidentdir"
+	"kafsck/format/textfile"
 )
 
 // planFile is the part of a repair plan that concerns the running cluster.

@@ -10,10 +10,10 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/export"
-	"kafsck/internal/files/outfile"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/internal/outfile"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
+	"kafsck/replica/visibility"
 )
 
 // Record is a record of an export, reduced to what a restore needs.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // key is a key of a compacted topic that has lost records. A million of them take 56 MB.

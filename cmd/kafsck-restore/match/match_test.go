@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/export"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/visibility"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
+	"kafsck/replica/visibility"
 )
 
 const (

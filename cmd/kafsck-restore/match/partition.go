@@ -15,10 +15,10 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/export"
-	"kafsck/internal/formats/receipt"
-	"kafsck/internal/logs/counterpart"
-	"kafsck/internal/logs/visibility"
+	"kafsck/records/export"
+	"kafsck/records/receipt"
+	"kafsck/replica/counterpart"
+	"kafsck/replica/visibility"
 )
 
 // Options describe the topic that the records go to.

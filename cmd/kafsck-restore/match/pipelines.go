@@ -4,7 +4,7 @@ import (
 	"iter"
 	"sort"
 
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // between yields the entries that may be sent with offsets in [from, to), by offset and then by leader epoch.

@@ -3,7 +3,7 @@ package match
 import (
 	"slices"
 
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // findResent finds the lost records that are another lost record once more. A producer got no answer from a leader, sent

@@ -15,8 +15,8 @@ import (
 	"kafsck/batch"
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 )
 
 // Problem is the result of a check that failed.

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/formats/receipt"
+	"kafsck/broker/groupreset"
+	"kafsck/records/receipt"
 )
 
 // reachesReaders reports whether records are sent to a topic that the partition's groups read.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/cluster"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/records/receipt"
 )
 
 // isSelected reports whether a reset of the last dry run concerns this run.

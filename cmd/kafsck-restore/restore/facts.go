@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/spans"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/records/receipt"
 )
 
 // Describe fills in the Facts of the groups once their moves are made, and keeps them for the receipts.

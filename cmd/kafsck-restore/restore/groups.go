@@ -8,10 +8,10 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/records/receipt"
 )
 
 // Group is a group of the export, judged by its positions on the live cluster.

@@ -9,7 +9,7 @@ import (
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/cmd/kafsck-restore/match"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // inPlaceUpTo returns the offset up to which the live log has the history of a lost range, which must have a start and

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/cmd/kafsck-restore/match"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // Partition is a partition of the export and its state in this run.

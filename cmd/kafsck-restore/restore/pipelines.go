@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/lists"
+	"kafsck/records/receipt"
 )
 
 // Choice says what to do if restoring all of a pipeline's records could create duplicates.

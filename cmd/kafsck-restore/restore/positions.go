@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 )
 
 // checkPositions finds the groups whose positions are from an earlier topic with the same name. Kafka removes such

@@ -13,7 +13,7 @@ import (
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/cmd/kafsck-restore/match"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // observer receives the records and markers of a live log.

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/formats/receipt"
+	"kafsck/broker/groupreset"
+	"kafsck/internal/lists"
+	"kafsck/records/receipt"
 )
 
 // Counts are the numbers of records by what has become of them.

@@ -24,13 +24,13 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"kafsck/batch"
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/metalog"
-	"kafsck/internal/base/producerids"
-	"kafsck/internal/files/incidentdir"
-	"kafsck/internal/formats/receipt"
+	"kafsck/format/incidentdir"
+	"kafsck/logdir"
+	"kafsck/records/receipt"
 )
 
 // Options select and direct a restore.
@@ -113,7 +113,7 @@ const offsetsTopic = "__consumer_offsets"
 
 // internalTopics are written by Kafka itself. Brokers refuse writes to the first three, and old records in any of them
 // would revert state.
-var internalTopics = []string{offsetsTopic, "__transaction_state", "__share_group_state", "__remote_log_metadata", metalog.Topic}
+var internalTopics = []string{offsetsTopic, "__transaction_state", "__share_group_state", "__remote_log_metadata", logdir.MetadataTopic}
 
 // IsInternal reports whether a topic is one of Kafka's own.
 func IsInternal(topic string) bool { return slices.Contains(internalTopics, topic) }
@@ -123,7 +123,9 @@ func IsInternal(topic string) bool { return slices.Contains(internalTopics, topi
 // 2^53, so every JSON reader can represent them.
 //
 // A run must recognise the records of earlier releases, so this function must never change.
-func WriterID(topic string) int64 { return producerids.Restore | int64(xxh3.HashString(topic)>>24)<<1 }
+func WriterID(topic string) int64 {
+	return batch.RestoreProducerIDs | int64(xxh3.HashString(topic)>>24)<<1
+}
 
 // Plan checks the cluster and decides what is to be sent. It writes nothing. If a check fails, the
 // result has Problems. With execute, it waits for records that are not replicated yet.

@@ -13,14 +13,14 @@ import (
 	"kafsck/batch"
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/match"
-	"kafsck/internal/base/threshold"
-	"kafsck/internal/base/words"
-	"kafsck/internal/formats/receipt"
+	"kafsck/internal/budget"
+	"kafsck/internal/words"
+	"kafsck/records/receipt"
 )
 
 // maxBatchBytes is the size up to which records share a batch, before compression. A consumer never
 // gets past a batch that is larger than its quota allows in about ten seconds.
-var maxBatchBytes = threshold.Of(64<<10, 512)
+var maxBatchBytes = budget.Threshold(64<<10, 512)
 
 // queue holds the records of the next batch.
 type queue struct {

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/internal/files/incidentdir"
+	"kafsck/format/incidentdir"
 )
 
 // DeleteDelay is the setting with which kafsck's steps keep the files of a deleted topic, and deleteDelayMs its value.

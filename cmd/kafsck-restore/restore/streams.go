@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/batch"
+	"kafsck/broker/groupreset"
 	"kafsck/cmd/kafsck-restore/cluster"
 	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/cmd/kafsck-restore/match"
-	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/base/producerids"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // streamsTopic matches the topics that Kafka Streams creates. Their names begin with the id of the application's group.
@@ -203,7 +203,7 @@ func (a *Streams) learnFrom(export *lostfile.Export) (sourceTimes timestamps, er
 type timestamps map[int64]bool
 
 func (t timestamps) Observe(r *match.Live) {
-	if !producerids.IsRestore(r.ProducerID) {
+	if !batch.IsRestoreProducer(r.ProducerID) {
 		delete(t, r.Timestamp)
 	}
 }
@@ -314,7 +314,7 @@ type newerResults struct {
 func (n *newerResults) Observe(r *match.Live) {
 	key := string(lostfile.KeyOf(r.Body))
 	switch {
-	case n.lost[key] == nil || producerids.IsRestore(r.ProducerID):
+	case n.lost[key] == nil || batch.IsRestoreProducer(r.ProducerID):
 	case r.Transactional:
 		n.open[r.ProducerID] = append(n.open[r.ProducerID], key)
 	default:

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/internal/formats/receipt"
+	"kafsck/records/receipt"
 )
 
 // suspect describes records that may do harm if they arrive after newer ones. It is only a guess, so they are held

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/cluster"
-	"kafsck/internal/base/lists"
-	"kafsck/internal/base/words"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
 )
 
 // State is what the running cluster shows about the partitions of a restore.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"sort"
 
-	"kafsck/internal/formats/restorecall"
-	"kafsck/internal/logs/fetched"
+	"kafsck/broker/fetched"
+	"kafsck/format/restorecall"
 )
 
 // response is what a leader answers to a Fetch from its offset, or from a later one before the next response.

@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"kafsck/internal/base/exit"
-	"kafsck/internal/formats/restorecall"
+	"kafsck/format/restorecall"
+	"kafsck/internal/exit"
 )
 
 // state is the content of cluster.json. Its survey has all partitions.

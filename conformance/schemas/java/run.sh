@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Rewrites internal/formats/registry/testdata/java.jsonl. Needs JDK 17 and Maven.
+# Rewrites records/registry/testdata/java.jsonl. Needs JDK 17 and Maven.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 jars=$PWD/.build/schema-jars
@@ -12,4 +12,4 @@ for artifact in org.apache.avro:avro:1.12.1 org.apache.kafka:kafka-clients:4.3.1
 	[[ -e $jars/${name/:/-}.jar ]] || mvn -q -B dependency:copy -Dartifact="$artifact" -DoutputDirectory="$jars" >&2
 done
 java -cp "$jars/*" conformance/schemas/java/Cases.java >"$jars/java.jsonl"
-mv "$jars/java.jsonl" internal/formats/registry/testdata/
+mv "$jars/java.jsonl" records/registry/testdata/

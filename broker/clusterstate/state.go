@@ -1,0 +1,213 @@
+package clusterstate
+
+import (
+	"cmp"
+	"encoding/binary"
+	"math"
+	"slices"
+	"sync"
+
+	"kafsck/format/kraft"
+	"kafsck/internal/lists"
+	"kafsck/internal/wire"
+)
+
+// These types apply to ZooKeeper clusters as well as KRaft clusters. They are declared in package kraft
+// because they are part of its released API.
+type (
+	Topic         = kraft.Topic
+	PartitionID   = kraft.PartitionID
+	Partition     = kraft.Partition
+	Change        = kraft.Change
+	Broker        = kraft.Broker
+	ConfigChange  = kraft.ConfigChange
+	FeatureChange = kraft.FeatureChange
+	Gap           = kraft.Gap
+	// TopicID is a topic's UUID. A topic that is deleted and created again gets a new one.
+	TopicID = wire.UUID
+)
+
+// standInPrefix starts every id from StandInID. No random UUID of Kafka has it.
+const standInPrefix = "kafsck\x00\x00"
+
+// StandInID returns the nth placeholder id for topics that have no id, as before Kafka 2.8. A
+// placeholder is only an internal key, and must never be shown.
+func StandInID(n int) (id TopicID) {
+	binary.BigEndian.PutUint64(id[copy(id[:], standInPrefix):], uint64(n))
+	return id
+}
+
+// IsStandIn reports whether an id is from StandInID.
+func IsStandIn(id TopicID) bool { return string(id[:len(standInPrefix)]) == standInPrefix }
+
+// IDText returns Kafka's text form of an id, or "" if the topic has none.
+func IDText(id TopicID) string {
+	if IsStandIn(id) {
+		return ""
+	}
+	return id.String()
+}
+
+// Now selects the newest state in methods that take an offset.
+const Now = math.MaxInt64
+
+// NoBroker stands for a broker or controller whose id is not known.
+const NoBroker = -1
+
+// State is what the controller knew about a cluster. It must not be modified after its first use.
+type State struct {
+	Source Source
+	// StartOffset and EndOffset are the half-open range of offsets whose changes the source holds.
+	// For earlier offsets, the source has only the resulting state.
+	StartOffset, EndOffset int64
+	// StartTimeMs is the time of the state at StartOffset; 0 if the source does not say.
+	StartTimeMs int64
+	// SessionTimeoutMs is how long the controller may take to notice a dead broker; 0 means KRaft's default.
+	SessionTimeoutMs int64
+	// EndTimeMs is the time of the newest entry in the source, by the controller's clock; -1 if unknown.
+	// The state says nothing about later events.
+	EndTimeMs int64
+	// Gaps are the ranges of offsets that are missing or damaged in the source, in order.
+	Gaps []Gap
+	// SnapshotEnd is the end offset of the newest snapshot that the state rests on, or 0. Gaps below it hide only history.
+	SnapshotEnd int64
+
+	Topics      map[TopicID]*Topic // includes deleted topics
+	Partitions  map[PartitionID]*Partition
+	Brokers     map[int32]*Broker
+	Configs     []ConfigChange             // oldest first
+	Features    map[string][]FeatureChange // by feature name, oldest first
+	Controllers []Controller               // oldest first
+	Pauses      []kraft.Pause              // oldest first
+
+	indexOnce sync.Once
+	configs   map[configKey][]*ConfigChange
+	byName    map[string][]*Topic
+	counts    map[TopicID]int32
+}
+
+// Controller records that a node became the active controller.
+type Controller struct {
+	Offset, TimeMs int64
+	ID             int32
+}
+
+type configKey struct {
+	resourceType  int8
+	resource, key string
+}
+
+// buildIndexes runs on first use, so that a State can be written as a plain literal.
+func (s *State) buildIndexes() {
+	s.configs, s.byName = map[configKey][]*ConfigChange{}, map[string][]*Topic{}
+	for c := range lists.Pointers(s.Configs) {
+		key := configKey{c.ResourceType, c.ResourceName, c.Name}
+		lists.AppendAt(s.configs, key, c)
+	}
+	for _, t := range s.Topics {
+		lists.AppendAt(s.byName, t.Name, t)
+	}
+	s.counts = map[TopicID]int32{}
+	for id := range s.Partitions {
+		s.counts[id.Topic] = max(s.counts[id.Topic], id.Partition+1)
+	}
+	for _, topics := range s.byName {
+		slices.SortFunc(topics, func(a, b *Topic) int {
+			return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), slices.Compare(a.ID[:], b.ID[:]))
+		})
+	}
+}
+
+// TopicByName returns every topic that has had this name, oldest first. The caller must not modify the list.
+func (s *State) TopicByName(name string) []*Topic {
+	s.indexOnce.Do(s.buildIndexes)
+	return s.byName[name]
+}
+
+// Last returns the newest state of a partition, or nil if the partition is not known.
+func (s *State) Last(topic TopicID, partition int32) *Change {
+	p := s.Partitions[PartitionID{Topic: topic, Partition: partition}]
+	if p == nil {
+		return nil
+	}
+	return lists.LastOrNil(p.Changes)
+}
+
+// LastGapFrom returns the last of some ordered gaps if it includes offsets from the given one on, or else nil.
+func LastGapFrom(gaps []Gap, offset int64) *Gap {
+	if last := lists.LastOrNil(gaps); last != nil && last.To > offset {
+		return last
+	}
+	return nil
+}
+
+// HasGapAfter reports whether changes are missing after the last known one of a broker, so that its state is unknown.
+func (s *State) HasGapAfter(broker int32) bool {
+	if s == nil {
+		return false
+	}
+	knownTo := s.SnapshotEnd
+	if b := s.Brokers[broker]; b != nil {
+		knownTo = max(knownTo, lists.Last(b.Events).Offset+1)
+	}
+	return LastGapFrom(s.Gaps, knownTo) != nil
+}
+
+// PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.
+func (s *State) PartitionCount(topic TopicID, atLeast int32) int32 {
+	s.indexOnce.Do(s.buildIndexes)
+	return max(s.counts[topic], atLeast)
+}
+
+// Config returns the value that one topic or broker had stored under a key, after the change at the
+// given offset. It applies no defaults; use [TopicConfig] to learn which value was in force.
+func (s *State) Config(at int64, resourceType int8, resource, key string) (value string, ok bool) {
+	s.indexOnce.Do(s.buildIndexes)
+	for _, c := range slices.Backward(s.configs[configKey{resourceType, resource, key}]) {
+		switch {
+		case c.Offset > at:
+			continue
+		case c.Value == nil: // the setting was deleted
+			return "", false
+		}
+		return *c.Value, true
+	}
+	return "", false
+}
+
+// SettingsAt returns, for each setting stored at an offset, the change that set its value, oldest first. None of the
+// changes has a nil Value.
+func (s *State) SettingsAt(at int64) (out []ConfigChange) {
+	seen := map[configKey]bool{}
+	for _, c := range slices.Backward(s.Configs) {
+		key := configKey{c.ResourceType, c.ResourceName, c.Name}
+		if c.Offset > at || seen[key] {
+			continue
+		}
+		if seen[key] = true; c.Value != nil {
+			out = append(out, c)
+		}
+	}
+	slices.Reverse(out)
+	return out
+}
+
+// ControllerAt returns the id of the active controller at an offset, or NoBroker if it is not known.
+func (s *State) ControllerAt(at int64) int32 {
+	for _, c := range slices.Backward(s.Controllers) {
+		if c.Offset <= at {
+			return c.ID
+		}
+	}
+	return NoBroker
+}
+
+// FeatureAt returns the level of a feature, such as metadata.version, at an offset.
+func (s *State) FeatureAt(at int64, name string) (level int16, ok bool) {
+	for _, f := range slices.Backward(s.Features[name]) {
+		if f.Offset <= at {
+			return f.Level, true
+		}
+	}
+	return 0, false
+}

@@ -1,0 +1,10 @@
+package check_test
+
+import (
+	"os"
+	"testing"
+
+	"kafsck/internal/fixture"
+)
+
+func TestMain(m *testing.M) { os.Exit(fixture.Main(m)) }

@@ -1,0 +1,89 @@
+package closing
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"kafsck/broker/clusterstate"
+	"kafsck/incident/model"
+	"kafsck/internal/spans"
+	"kafsck/replica"
+	"kafsck/verdict/keep"
+)
+
+// findRemoved separates what retention has deleted from the new log from the segments of a compacted topic that have
+// disappeared in another way, as when somebody frees space by hand.
+func (a *account) findRemoved() {
+	a.expiredBelow = math.MinInt64
+	if a.recreated() {
+		return
+	}
+	l := a.leader.Log
+	a.expiredBelow = a.now.StartOf(a.leader)
+	if in := l.Partition.Collected; in != nil && in.OlderSegments > 0 {
+		return // the bundle leaves out the first segments
+	}
+	if onlyCompacts(a.old) && onlyCompacts(a.now) {
+		var oldStart int64
+		for _, c := range a.old.Directories() {
+			oldStart = max(oldStart, c.Log.LogStartOffset)
+		}
+		if oldStart < l.LogStartOffset {
+			a.expiredBelow = oldStart
+			a.removed = []replica.Span{{From: oldStart, To: l.LogStartOffset}}
+		}
+	}
+	for _, c := range a.old.ReadableLive() {
+		if a.now.Compacted() && c.Broker.Is(a.leader.Broker.ID) {
+			a.removed = spans.Merge(append(a.removed, a.vanishedSegments(c.Log)...))
+		}
+	}
+}
+
+// expiredIn returns the offset below which the records of a piece have expired. Those that are newer than the first ones of the
+// new log have not.
+func (a *account) expiredIn(x keep.Piece) int64 {
+	if x.From >= a.expiredBelow {
+		return a.expiredBelow
+	}
+	if newer := a.now.NewerBelowStart(a.leader, x.Copy); len(newer) > 0 {
+		return min(a.expiredBelow, newer[0].From)
+	}
+	return a.expiredBelow
+}
+
+func onlyCompacts(p *model.Partition) bool {
+	return p.Compacted() && !strings.Contains(p.Config().Get(clusterstate.CleanupPolicy).Value, "delete")
+}
+
+// vanishedSegments returns the offsets of the segments in the middle of the leader's earlier log of which no batch is
+// left, although the cleaner has not run since.
+func (a *account) vanishedSegments(old *replica.Log) (list []replica.Span) {
+	now := a.leader.Log
+	cleanedBefore, _ := old.Partition.LogDir.CleanerOffsets.Line(old.Partition)
+	cleaned, _ := now.Partition.LogDir.CleanerOffsets.Line(now.Partition)
+	if cleaned != cleanedBefore {
+		return nil
+	}
+	var bases []int64
+	for _, s := range now.Segments {
+		bases = append(bases, s.BaseOffset)
+	}
+	for i := 1; i < len(old.Segments); i++ {
+		s := replica.Span{From: old.Segments[i-1].BaseOffset, To: old.Segments[i].BaseOffset}
+		_, exists := slices.BinarySearch(bases, s.From)
+		isInside := s.From >= now.LogStartOffset && s.To <= now.LogEndOffset
+		if !exists && isInside && !a.mayHaveBatches(now, s) {
+			list = append(list, s)
+		}
+	}
+	return list
+}
+
+func (a *account) mayHaveBatches(l *replica.Log, s replica.Span) bool {
+	for range a.blocksOf(l, s.From, s.To) {
+		return true
+	}
+	return false
+}

@@ -1,0 +1,91 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/format/kraft"
+	"kafsck/incident/model"
+)
+
+// findTakeovers finds the unclean elections of a partition, and the brokers whose absence led to each: the replicas that
+// were offline at that time, and the elected broker, which fell behind while it was offline.
+func findTakeovers(p *model.Partition, f *model.Facts) {
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		if !c.Unclean || c.FromSnapshot || p.Cluster.State == nil {
+			continue
+		}
+		x := model.Takeover{Leader: c.Leader, TimeMs: c.TimeMs}
+		for _, id := range c.Replicas {
+			if b := p.Cluster.State.Brokers[id]; b != nil {
+				since, offline := lastDowntime(b.Events, c.TimeMs)
+				if since > 0 && (offline || id == c.Leader) {
+					x.Down = append(x.Down, model.Downtime{Broker: id, TimeMs: since})
+				}
+			}
+		}
+		f.Takeovers = append(f.Takeovers, x)
+	}
+}
+
+// lastDowntime returns when a broker last went offline up to untilMs (0 if it never did), and whether it was still
+// offline at untilMs.
+func lastDowntime(events []kraft.BrokerEvent, untilMs int64) (sinceMs int64, offline bool) {
+	offline = true // a broker is fenced when it first registers
+	for _, x := range events {
+		if x.TimeMs > untilMs {
+			break
+		}
+		if IsOffline(x) && !offline {
+			sinceMs = x.TimeMs
+		}
+		offline = IsOffline(x)
+	}
+	return sinceMs, offline
+}
+
+// IsOffline reports whether a broker serves no partition after an event.
+func IsOffline(e kraft.BrokerEvent) bool { return e.Fenced || e.Kind == kraft.Unregistered }
+
+// mergeDowntimes returns each broker once, with its earliest time, oldest first.
+func mergeDowntimes(list []model.Downtime) (merged []model.Downtime) {
+	slices.SortFunc(list, func(a, b model.Downtime) int {
+		return cmp.Or(cmp.Compare(a.TimeMs, b.TimeMs), cmp.Compare(a.Broker, b.Broker))
+	})
+	for _, x := range list {
+		if !slices.ContainsFunc(merged, func(m model.Downtime) bool { return m.Broker == x.Broker }) {
+			merged = append(merged, x)
+		}
+	}
+	return merged
+}
+
+// addTakeovers records the unclean elections of a partition, whether they lost records or not.
+func (e *Events) addTakeovers(p *model.Partition, f *model.Facts) {
+	for _, x := range f.Takeovers {
+		e.Add(p.Cluster, p.Topic, p.Name, model.CauseUnclean, &model.Election{Leader: x.Leader, TimeMs: x.TimeMs})
+		e.entries[len(e.entries)-1].Down = x.Down
+	}
+}
+
+// completed adds to the unclean elections among some events what the metadata show of them in all partitions.
+func (c *Case) completed(events []Event) []Event {
+	all := c.takeovers.List()
+	for i := range events {
+		e := &events[i]
+		if at := slices.IndexFunc(all, e.Overlaps); at >= 0 && e.Cause == model.CauseUnclean {
+			e.Elected = max(e.Partitions, all[at].Partitions)
+			e.FromMs = min(e.FromMs, all[at].FromMs)
+			e.ToMs = max(e.ToMs, all[at].ToMs)
+			e.Down = all[at].Down
+		}
+	}
+	return events
+}
+
+// Overlaps reports whether two events are elections of the same broker at the same time.
+func (e Event) Overlaps(o Event) bool {
+	simultaneous := e.FromMs <= o.ToMs && o.FromMs <= e.ToMs
+	return e.Cluster == o.Cluster && e.Leader == o.Leader && simultaneous
+}

@@ -1,0 +1,134 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident/model"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+)
+
+// CrashRisk says why a crash of all in-sync replicas leaves a partition undetermined.
+const CrashRisk = "If a machine went down, its unflushed records are gone, which the files do not show."
+
+// CrashHappened says which brokers crashed, and when.
+func CrashHappened(e *verdict.CrashEvent) string {
+	if e.MaybeRestored {
+		return "ZooKeeper's data is older than the disks, and it expired the sessions of " + brokerIDs(e.Brokers()) +
+			". That follows a restore of ZooKeeper from a backup, and also a crash of the brokers"
+	}
+	return brokerIDs(e.Brokers()) + " crashed" + crashTime(e) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
+}
+
+// CrashOfPartition describes one crash of a partition.
+func CrashOfPartition(c *model.Crash) string {
+	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Recorded: c.Recorded, NoticedLate: c.NoticedLate, MaybeRestored: c.MaybeRestored}
+	if e.MaybeRestored {
+		return CrashHappened(&e)
+	}
+	return "no in-sync replica stayed up (" + CrashHappened(&e) + "), so unflushed records may be gone"
+}
+
+// CrashCondition says what settles the doubt that some crashes leave, and what follows from that. If they are not the only
+// reason for doubt, the conclusion covers only them.
+func CrashCondition(events []verdict.CrashEvent, isOnlyDoubt bool) string {
+	var ids []int32
+	for _, e := range events {
+		if e.Open > 0 {
+			ids = lists.AppendNew(ids, e.Brokers()...)
+		}
+	}
+	machines := words.Plural(len(ids), "machine that ran %s stayed up, and its", "machines that ran %s stayed up, and their")
+	conclusion := words.If(isOnlyDoubt, "nothing is lost", "the crash itself lost nothing")
+	return fmt.Sprintf("If the "+machines+" disks did not fail, %s. Check with `uptime`.", words.Named("broker", words.Each(lists.Distinct(ids)), 5), conclusion)
+}
+
+// CrashEvidence says what may be gone if CrashCondition does not hold, and which further inputs can show it.
+func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
+	var inputs []string
+	some := func(is func(verdict.CrashEvent) bool) bool {
+		return slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 && is(e) })
+	}
+	// No producer sees the writes to Kafka's own topics.
+	hasProducers := some(func(e verdict.CrashEvent) bool {
+		return slices.ContainsFunc(lists.SortedKeys(e.Topics), func(topic string) bool { return !verdict.IsInternal(topic) })
+	})
+	switch {
+	case !hasProducers || some(func(e verdict.CrashEvent) bool { return e.AcksComplete }):
+	case some(func(e verdict.CrashEvent) bool { return e.AcksGiven }):
+		inputs = append(inputs, "--acks-complete (if your files list every acknowledged record)")
+	default:
+		inputs = append(inputs, "--acks FILE")
+	}
+	if !serverLogs && some(func(e verdict.CrashEvent) bool { return !e.Pending }) {
+		inputs = append(inputs, "--server-log FILE")
+	}
+	return "Otherwise unflushed records may be gone" + words.If(len(inputs) == 0, ", which no input shows.", "; "+words.Join(inputs, " or ")+" can show that.")
+}
+
+var settledBy = map[string]string{
+	model.SettledByAcks:       "The acknowledgements show that this lost nothing, apart from any loss that is reported here",
+	model.SettledByTruncation: "The server logs show what was truncated",
+	model.SettledByCleanStart: "The server logs show that the shutdown was clean",
+	model.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost there, but records sent with acks=1 may be",
+	model.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
+}
+
+// CrashRemarks describes the crashes that need no further evidence: those of single replicas, and those that
+// acknowledgements, server logs or settings have resolved.
+func CrashRemarks(events []verdict.CrashEvent) (out []string) {
+	single, settled := 0, map[string]int{}
+	var brokers []int32
+	var names []string
+	restarted := true
+	doubt := ""
+	for _, e := range events {
+		single += e.FirstSingle
+		if e.Single > 0 {
+			if e.MayBeSnapshot() {
+				doubt = ", unless this is a snapshot of a volume in use"
+			}
+			restarted = restarted && !e.Pending
+			brokers = append(brokers, e.Brokers()...)
+			names = append(names, e.SingleNames...)
+		}
+		for by, n := range e.FirstSettled {
+			settled[by] += n
+		}
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if names = names[:min(len(names), 3)]; single > len(names) {
+		names = append(names, words.Count(single-len(names), "more partition", "more partitions"))
+	}
+	if single > 0 {
+		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. "+
+			"That lost nothing if the machine stayed up (check with `uptime`); otherwise unflushed records are gone, and applications can skip or repeat records.",
+			words.List(names)+words.If(restarted, " had", words.Plural(single, " has", " have")), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", doubt)))
+	}
+	for _, by := range lists.SortedKeys(settled) {
+		if text := settledBy[by]; text != "" {
+			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at the same time. %s.", words.Partitions(settled[by]), text))
+		}
+	}
+	return out
+}
+
+func brokerIDs(ids []int32) string {
+	var refs []model.BrokerRef
+	for _, id := range ids {
+		refs = append(refs, model.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)})
+	}
+	return Brokers(refs)
+}
+
+// MayLead says who can become leader after a pending crash.
+func MayLead(c *model.Crash) string {
+	if len(c.MayLead) == 0 {
+		return "all in-sync replicas crashed, and Kafka will not elect a leader by itself"
+	}
+	return "all in-sync replicas crashed, and Kafka " + words.Plural(len(c.MayLead), "would elect ", "may elect any of ") + brokerIDs(c.MayLead) +
+		words.If(len(c.MayLead) == 1 && len(c.Awaited) > 1, " once "+brokerIDs(c.Awaited)+" have started", "")
+}

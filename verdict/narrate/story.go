@@ -1,0 +1,102 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident/model"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+)
+
+// sameTimeMs is the longest pause between brokers that count as going down together. The controller
+// notices them at their heartbeats, which are two seconds apart.
+const sameTimeMs = 3000
+
+// WhatHappened says in a sentence or two what led to the present state. It returns the events that it has named.
+func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
+	events := c.Events()
+	candidates := slices.Concat(events, c.Unjudged())
+	var election verdict.Event
+	if at := slices.IndexFunc(candidates, verdict.Event.IsUncleanElection); at >= 0 {
+		election = candidates[at]
+		text = ElectionStory(&election)
+		told = append(told, election)
+	}
+	crashes := c.Crashes.List()
+	if len(crashes) == 0 {
+		return text, told
+	}
+	crash := &crashes[0]
+	if crash.MaybeRestored && !c.Extension.Needed {
+		return "ZooKeeper's data is older than the disks. It was restored from a backup, or copied before the brokers." + words.Prefixed(" ", text), told
+	}
+	if !crash.Pending {
+		return text, told
+	}
+	told = append(told, lists.Without(events, func(e verdict.Event) bool { return e.Cause != model.CauseCrash })...)
+	differ := c.Extension.Possible || len(c.Extension.Running) > 0
+	crashed := Crashed(crash) + words.If(differ, ", and the replicas differ in length.", ".")
+	switch {
+	case text == "":
+		return crashed, told
+	case election.ToMs < crash.ToMs && election.Totals.Partitions > 0 && !IsCertain(election.Totals):
+		return crashed, told[1:] // nothing is left of that election but its record
+	case election.ToMs < crash.ToMs:
+		return text + " " + crashed, told
+	case len(election.Down) > 0: // the story of the election begins with this crash
+		return text, told
+	}
+	return crashed + " " + text, told
+}
+
+// Crashed says who crashed and when, as a sentence without a full stop.
+func Crashed(e *verdict.CrashEvent) string {
+	return words.Capital(brokerIDs(e.Brokers())) + words.If(e.MayBeSnapshot(), " may have crashed", " crashed") + crashTime(e)
+}
+
+// WentDown is Crashed for brokers that may have been stopped on purpose.
+func WentDown(e *verdict.CrashEvent) string {
+	return words.Capital(brokerIDs(e.Brokers())) + " went down" + crashTime(e)
+}
+
+func crashTime(e *verdict.CrashEvent) string {
+	if e.NoticedLate {
+		return " between " + words.Time(e.FromMs) + ", the last sign of life, and " + words.Time(e.ToMs+999)
+	}
+	return inTurn(len(e.Brokers()), e.FromMs, e.ToMs)
+}
+
+// inTurn says when some brokers went down, given the times of the first and the last.
+func inTurn(brokers int, firstMs, lastMs int64) string {
+	if brokers > 1 && lastMs-firstMs > sameTimeMs {
+		return " one after the other, from " + words.Time(firstMs)
+	}
+	return words.Prefixed(" at ", words.TimeOr(firstMs, ""))
+}
+
+// ElectionStory describes an unclean election in the order of cause and effect: which brokers went down, and which then
+// took over.
+func ElectionStory(e *verdict.Event) (text string) {
+	if n := len(e.Down); n > 0 {
+		var ids []string
+		for _, x := range e.Down {
+			ids = append(ids, fmt.Sprint(x.Broker))
+		}
+		text = words.Capital(words.Named("broker", ids, 5)) + " went down" + inTurn(n, e.Down[0].TimeMs, e.Down[n-1].TimeMs) + ". "
+	}
+	return text + fmt.Sprintf("Broker %d was elected uncleanly in %s%s%s.", e.Leader, words.Partitions(max(e.Elected, e.Partitions)),
+		words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)), words.Prefixed(", and ", lostShare(e)))
+}
+
+// lostShare says how many partitions of an election lost records, unless all did.
+func lostShare(e *verdict.Event) string {
+	return words.If(e.Elected > e.Partitions && e.Totals.Partitions > 0, words.Comma(e.Partitions)+" of them lost records", "")
+}
+
+// Span formats the period in which records were written, or returns "" if it is unknown. The end is rounded up, so
+// that the text covers the last record.
+func Span(p model.Period) string {
+	return words.If(p.FromMs > 0, words.Period(p.FromMs, p.ToMs+999), "")
+}

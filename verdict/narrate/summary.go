@@ -1,0 +1,85 @@
+package narrate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/incident/model"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+)
+
+// LossSummary returns the rows below the headline for a class of missing records, most important first. They name at
+// most the given number of causes, and omit the events in reported.
+func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, causes int) (rows Lines) {
+	rows.Add("topics", worstTopics(v, k))
+	if k < verdict.MaybeLost {
+		rows.Add("recoverable", RecoverableProse(*v.Totals(k)))
+		return rows
+	}
+	for _, e := range v.Events() {
+		if len(rows) <= causes && !slices.ContainsFunc(reported, e.Same) {
+			rows.Add("cause", EventProse(&e))
+		}
+	}
+	rows.Add("recoverable", RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
+	if before, onsetMs := v.GoneBefore(); before.Partitions > 0 {
+		rows.Add("earlier", "of these, "+before.Phrase()+" went missing before the newest fault, which began at "+words.Time(onsetMs))
+	}
+	if span := Span(v.Times.Replay()); span != "" && !v.Gone.HoldsAll() {
+		rows.Add("written", span+replayAdvice(v))
+	}
+	if v.Gone.HoldsAll() && v.Gone.InternalOnly > 0 {
+		rows.Add("internal", "Kafka's own topics may have lost more, which no application has to send again")
+	}
+	rows.Add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers, 5)))
+	rows.Add("plus", v.Gone.Apart())
+	return rows
+}
+
+// replayAdvice names the topics whose producers have to send records again, unless another disk may still have them.
+func replayAdvice(v *verdict.Case) string {
+	topics := v.ToReplay()
+	if len(topics) == 0 || len(v.Advice.AskFor) > 0 {
+		return ""
+	}
+	lack := words.Some(topics, shownTopics) + words.If(v.Gone.Recoverable.Ranges > 0, " still", "") + words.Plural(len(topics), " lacks", " lack")
+	return ": " + words.When(v.Gone.Recoverable.Ranges > 0, "after the restore, ") + "replay from upstream what " + lack
+}
+
+// worstTopics names the topics that lack most: "orders (4,336 records), ledger (20+ records) and 3 more".
+func worstTopics(v *verdict.Case, k verdict.Class) string {
+	var names []string
+	for _, t := range v.TopicsOf(k) {
+		lost := t.Lost()
+		names = append(names, visible.Clip(t.Name, 44)+words.If(lost.Records > 0, " ("+lost.Cell()+words.Plural(lost.Records, " record)", " records)"), ""))
+	}
+	return words.Some(names, 3)
+}
+
+// EventProse names the cause of an event and counts its partitions.
+func EventProse(e *verdict.Event) string {
+	where := " in " + words.Partitions(max(e.Elected, e.Partitions))
+	if e.Leader < 0 {
+		return cmp.Or(Causes[e.Cause], e.Cause) + "," + where
+	}
+	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
+	if e.Cause == model.CauseUnclean {
+		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where) + words.Prefixed("; ", lostShare(e))
+	}
+	return fmt.Sprintf("election of broker %d, which lacked these records,%s", e.Leader, where)
+}
+
+// RecoverableProse says how many of the lost records can be recovered, and from which brokers.
+func RecoverableProse(t verdict.Totals) string {
+	switch {
+	case t.Recoverable.Ranges == 0:
+		return "none from these inputs"
+	case t.HoldsAll():
+		isLowerBound := t.MayHaveMore || (t.Lost().AtLeast && t.InternalOnly == 0)
+		return words.If(isLowerBound, "all that were counted", "all") + ", from " + Brokers(t.Holders)
+	}
+	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; these inputs do not have the rest"
+}

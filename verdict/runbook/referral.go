@@ -1,0 +1,37 @@
+package runbook
+
+import (
+	"cmp"
+
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/verdict/narrate"
+)
+
+const startRisk = ": a start can delete records."
+
+// DivergenceWarning is the warning of a verb that has seen diverged replicas, but does not know which brokers are down.
+const DivergenceWarning = "DO NOT START a stopped broker without the verdict" + startRisk
+
+// StartWarning reduces the steps of a state to one sentence about the brokers that must not start. It returns "" if
+// there are none, or if the steps hold a broker back only because nothing was compared.
+func StartWarning(s State, list steps.List) string {
+	if word, brokers := Warning(list); word != "" {
+		return word + " " + brokers + words.If(list[0].Why == "", startRisk, ".")
+	}
+	if n := len(s.Wait.MayBeDown); n > 0 && !s.Case.LacksReplicas() && list.Has(steps.KeepStopped) {
+		return "If " + narrate.Brokers(s.Wait.MayBeDown) + words.Plural(n, " is down, keep it", " are down, keep them") + " stopped" + startRisk
+	}
+	return ""
+}
+
+// Referral returns the last lines of a verb that answers a question: the warning, which may be "", and the command of
+// the verdict. That command has no filter, because a start affects all partitions of a broker.
+func Referral(c Commands, warning string) []string {
+	lines := []string{""}
+	if warning != "" {
+		lines = append(lines, steps.Wrap("", warning)...)
+	}
+	return append(lines, "Verdict and steps: "+visible.Escape(cmp.Or(c.Unfiltered, c.Again(""))))
+}

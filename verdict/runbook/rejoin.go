@@ -1,0 +1,181 @@
+package runbook
+
+import (
+	"maps"
+	"slices"
+
+	"kafsck/incident/check"
+	"kafsck/incident/finding"
+	"kafsck/incident/model"
+	"kafsck/internal/decision"
+	"kafsck/internal/lists"
+	"kafsck/internal/steps"
+	"kafsck/internal/task"
+	"kafsck/internal/words"
+	"kafsck/verdict"
+	"kafsck/verdict/starts"
+)
+
+// The steps of this file bring one broker back without the files of the others: repair, check, keep, move, start. One disk
+// cannot show what happened after its broker went down. So the operator asks the cluster, and kafsck prestart keeps what the
+// start can truncate.
+
+// ownLogs returns the logs that an obstacle of some kind concerns.
+func (r *facts) ownLogs(kind decision.Obstacle) []verdict.OwnLog { return r.obstacles().Logs(kind) }
+
+func fewLogs(list []verdict.OwnLog) string { return words.Few(starts.Names(list), examples) }
+
+// rejoin adds the steps from a repaired disk to the verdict after the start.
+func (r *runbook) rejoin(b model.BrokerRef) {
+	r.makeRoom(b)
+	r.checkConditions(b, r.judgement().StartConditions()...)
+	r.offerComparison()
+	disks := r.formatNewDisks(r.toStart)
+	r.keepBeforeStart(b)
+	r.copyTruncated(b)
+	r.refetchOwn(b)
+	r.offerRefetch(b)
+	r.refetchMetadata(b)
+	r.startFetching(b, func() {
+		r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
+	})
+	r.replaceVoters(disks)
+	if r.hasAnswer() {
+		r.abortSavedCommits()
+		r.restoreAndCheck()
+		return
+	}
+	r.adviseAfterLoss(false)
+	s := r.add(steps.Inspect, "check the start", r.toStart, "Check that nothing was truncated.")
+	s.GoOn(words.When(!r.list.Has(steps.Keep), r.explainOwnDirs()))
+	s.GoOn("If prestart had --out DIR, add DIR.")
+	s.Command = r.quickVerdictOn(r.ownDirs())
+	s.OnBroker = true
+	s.Task = new(task.Notice)
+	if moved := r.ownLogs(decision.Refetch); len(entriesOf(moved)) > 0 {
+		s.GoOn("If a moved partition does not get in sync, give kafsck the leader's log directory and ASIDE.")
+	}
+}
+
+// keepBeforeStart adds the keeping of the ends. If the leaders are known to have them, the start does not depend on its result.
+func (r *runbook) keepBeforeStart(b model.BrokerRef) {
+	kept := decision.Condition{Kind: decision.EndsKept}
+	switch {
+	case r.judgement().Test(kept).Result != starts.Holds:
+		r.checkConditions(b, kept)
+	case !r.Online.Kept.WasTried && len(r.Case.Asked.Replicas) > 0:
+		r.addPrestart(b)
+	}
+}
+
+// makeRoom comes before a refetch onto a disk that was full. Whatever has freed the space comes back with it.
+func (r *runbook) makeRoom(b model.BrokerRef) {
+	if len(r.Case.Disks.Full) > 0 && r.obstacles().Has(decision.Refetch) {
+		s := r.add(steps.Inspect, "make room", []model.BrokerRef{b}, "The disk was full, and the refetch brings the deleted segments back. First enlarge the volume, or lower the retention as this shows.")
+		s.GoOn(r.explainOwnDirs())
+		s.Command = OnPaths(r.ownDirs()...)("usage")
+		s.OnBroker = true
+	}
+}
+
+// offerComparison names the compacted logs that may have missed tombstones. An old copy looks the same, so it is optional.
+func (r *runbook) offerComparison() {
+	if logs := r.judgement().MayHaveMissedTombstones(r.NowMs); len(logs) > 0 {
+		s := r.add(steps.Inspect, "compare the compacted logs", nil,
+			"After an outage longer than delete.retention.ms, deleted keys of %s can return. Compare:", words.Few(starts.Names(ofUsersFirst(logs)), 1))
+		s.GoOn("LEADERS are copies of the leaders' files.")
+		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("", r.Lasting...)
+		s.Optional = true
+		s.Task = new(task.Notice)
+	}
+}
+
+func ofUsersFirst(logs []verdict.OwnLog) []verdict.OwnLog {
+	isInternal := func(x verdict.OwnLog) bool { return verdict.IsInternal(x.Topic) }
+	return slices.Concat(lists.Without(logs, isInternal), lists.Filter(logs, isInternal))
+}
+
+func (r *runbook) isKnownDown(b model.BrokerRef) bool {
+	return r.Nodes.IsStopped(b) || r.list.Has(steps.Stop) || r.hasAnswer()
+}
+
+// askForOwnMetadata adds the request for a metadata log, without which the start of an only node makes strays of all partitions.
+func (r *runbook) askForOwnMetadata() {
+	s := r.add(steps.AddInput, "add the metadata", r.toStart, "No input has __cluster_metadata-0, so add it to check the start.")
+	s.GoOn("METADATA is this node's metadata.log.dir, or a controller's bundle.")
+	s.Command = r.goOn("", append(Progress{Down: ids(r.toStart)}.Flags(), "METADATA")...)
+	s.Continues = true
+	s.Instead = r.rebuild("If no node has the metadata any more", "rebuild them from all brokers. ID is each controller's node.id")
+}
+
+// ownDirs returns the broker's log directories, or a placeholder if the inputs may be copies or only a part.
+func (r *facts) ownDirs() []string {
+	if x := &r.Metadata.OneDisk; x.IsWhole() {
+		return slices.Sorted(maps.Values(x.Own))
+	}
+	return []string{anyLogDir}
+}
+
+const anyLogDir = "LOGDIR"
+
+// holdForMissing adds the decision on the missing directories that no in-sync replica can replace, and reports whether there are any.
+func (r *runbook) holdForMissing() (ends bool) {
+	missing := lists.Filter(r.ownLogs(decision.Comparison), func(x verdict.OwnLog) bool { return x.IsMissing })
+	if len(missing) == 0 || r.Unfiltered != "" || r.Nodes.IsProvedRunning(missing[0].Broker) {
+		return false
+	}
+	r.toStart = []model.BrokerRef{missing[0].Broker}
+	s := r.add(steps.Manual, "put the directories back", r.toStart, "No other replica of %s was in sync, and a start would begin that log again at offset 0. "+
+		"Put its directory back from a backup or another disk, and run this again.", fewLogs(missing))
+	if slices.ContainsFunc(missing, func(x verdict.OwnLog) bool { return x.Standing == model.LastInSync }) {
+		s.Text += " If it is gone, add the other brokers, which would otherwise empty their replicas too."
+	} else {
+		s.Instead = []steps.Alternative{r.alternative("Only if it is gone for good:", task.Verdict, "--gone", goneNames(starts.Names(missing)))}
+	}
+	return true
+}
+
+// stopForOwnDamage adds the stop of a running broker whose files need more than a start.
+func (r *runbook) stopForOwnDamage(b model.BrokerRef) {
+	r.checkConditions(b, r.judgement().StopConditions()...)
+	r.add(steps.Stop, "stop "+b.Label(), r.toStart, "Stop %s, so that intact replicas lead.%s%s", b.Label(), r.stopCost(b, nil),
+		words.When(r.Metadata.OneDisk.Voting.IsNeeded(), " No controller quorum exists without it, so no leader can change until it is back."))
+}
+
+// startBesideLeaders ends the list with the start of the one stopped broker, if running leaders have all that it lacks.
+func (r *runbook) startBesideLeaders() (ends bool) {
+	stopped := r.Nodes.Stopped()
+	if len(stopped) != 1 || !r.hasOnlyToStart(stopped[0]) || !r.take(starts.BesideLeaders, stopped...) {
+		return false
+	}
+	b := stopped[0]
+	r.toStart = stopped
+	r.isOnOneMachine = true
+	if slices.Contains(holdersOf(r.restart.Unkept), b) {
+		r.checkConditions(b, decision.Condition{Kind: decision.EndsKept})
+	}
+	why := "The leaders have all committed records, and it fetches what it lacks."
+	isOnly := func(x verdict.OwnLog) bool { return x.Broker == b && x.Standing == model.OnlyReplica }
+	if only := lists.Filter(r.restart.OwnLogs, isOnly); len(only) > 0 {
+		why = "It has the only replica of " + fewLogs(only) + ". What it lacks of other partitions, it fetches from their leaders."
+	}
+	s := r.addStart(stopped, "Start %s. %s", b.Label(), why)
+	if !slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
+		s.Instead = []steps.Alternative{r.alternative("That assumes that the others run. If all are down, start none, and run:", task.Verdict, "--stopped")}
+	}
+	return true
+}
+
+// hasOnlyToStart reports whether the later phases would have no step but the start of one broker.
+func (r *facts) hasOnlyToStart(b model.BrokerRef) bool {
+	x := r.restart
+	hasFolder := r.Folder.isOnDisk() || r.FolderExists
+	hasBegun := hasFolder || r.Case.Closing != nil || len(r.Exports)+len(r.plans()) > 0
+	otherWork := len(x.Hanging) + len(x.MayHang) + len(x.Blocked) + len(x.Failed) + len(r.deletedByUsers())
+	isOtherDamaged := slices.ContainsFunc(x.OwnLogs, func(l verdict.OwnLog) bool { return l.Broker != b && l.AtStart != model.FindsIntact })
+	hasOtherFinding := slices.ContainsFunc(x.Unrepaired, func(f finding.Finding) bool { return !check.Has(f.Code, check.ShortLog) })
+	hasWork := otherWork > 0 || isOtherDamaged || hasOtherFinding
+	isAmongOthers := len(r.Case.Seen.Brokers) > 1 && !r.Nodes.HasProcess(b)
+	isFirstVerdict := r.Verb == "" && !hasBegun
+	return isFirstVerdict && isAmongOthers && !hasWork
+}

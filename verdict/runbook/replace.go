@@ -1,0 +1,103 @@
+package runbook
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"kafsck/broker/kafkacmd"
+	"kafsck/format/serverprops"
+	"kafsck/incident/model"
+	"kafsck/internal/decision"
+	"kafsck/internal/steps"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair/plan"
+	"kafsck/verdict"
+	"kafsck/verdict/narrate"
+)
+
+// enoughVoters is the smallest quorum that survives the loss of a node.
+const enoughVoters = 3
+
+// prepareVoters adds what a restored quorum needs before the first broker starts.
+func (r *runbook) prepareVoters() {
+	if p := r.quorumPlan(); p != nil && len(r.repairedBefore()) > 0 {
+		r.list = append(r.list, checkVoters(p.Quorum)...)
+	}
+	empty := verdict.BrokerRefs(r.restart.RestoredVoters...)
+	if len(empty) > 0 {
+		r.add(steps.StartController, "start the controllers", empty, "An empty broker must not lead, so start %s without the broker role: %s.", narrate.Brokers(empty), kafkacmd.ControllerOnly(r.restart.Release))
+	}
+}
+
+// checkVoters returns the step that makes the configurations fit the new voters, if there are any.
+func checkVoters(q *plan.Quorum) (list steps.List) {
+	var servers []string
+	for _, v := range q.Voters() {
+		servers = append(servers, serverprops.Listener(v.Endpoints[0]).Address())
+	}
+	if len(servers) > 0 {
+		addTo(&list, steps.Setting, "check server.properties", nil, "Check that every node's controller.quorum.bootstrap.servers includes %s, and that each voter is a controller that listens there. %s",
+			strings.Join(servers, ","), narrate.OldVotersWarning)
+	}
+	return list
+}
+
+// replaceDead adds the steps that start dead nodes on new disks. They come last, because Kafka could elect a broker
+// with an empty disk as the last known leader. All other replicas would then be truncated.
+func (r *runbook) replaceDead() {
+	x := r.restart
+	dead := slices.DeleteFunc(verdict.BrokerRefs(x.Dead...), r.isRetired)
+	if len(dead) == 0 {
+		return
+	}
+	if r.electsBest() { // those steps wait only for the partitions in which the leader matters
+		r.checkConditions(model.BrokerRef{}, decision.Condition{Kind: decision.PartitionsLed, Except: decision.OnlyOnDead})
+	}
+	var before, after string
+	first := len(r.list)
+	for _, b := range dead {
+		if slices.Contains(x.NewDisks, b.ID) {
+			continue
+		}
+		r.addFormat(b)
+		r.removeLostAndFound([]model.BrokerRef{b})
+		if x.DynamicQuorum && slices.Contains(x.Voters, b.ID) {
+			after = " A controller with a new disk is no voter until kafka-metadata-quorum.sh has removed and added it."
+		}
+	}
+	if running := verdict.BrokerRefs(x.RestoredVoters...); len(running) > 0 {
+		before = "One node at a time, stop the controller of " + narrate.Brokers(running) + ", and set its server.properties back. "
+	}
+	start := r.addStart(dead, "%sStart %s last, and %s.%s", before, r.nodes(dead), inSync, after)
+	share(r.list[first:], start.Task) // a node that is up must not be formatted again
+	for _, b := range dead {
+		if node := []model.BrokerRef{b}; slices.Contains(r.Metadata.Quorum.Removed, b.ID) {
+			r.addVoter(node)
+		}
+	}
+}
+
+func (r *runbook) addVoter(node []model.BrokerRef) {
+	s := r.add(steps.Manual, "add the voters", node, "On %s, make it a voter again. Its server.properties must also have any client settings that the brokers require.", r.nodes(node))
+	s.Command = visible.Command(kafkacmd.AddController()...)
+	s.OnBroker = true
+}
+
+// addFormat adds the step that prepares a new disk for a dead node.
+func (r *runbook) addFormat(b model.BrokerRef) *steps.Step {
+	x := r.restart
+	q := &r.Metadata.Quorum
+	node := []model.BrokerRef{b}
+	s := r.add(steps.Format, "replace the dead disk", node, "Give %s empty log directories%s.", r.nodes(node), words.If(x.ZooKeeper, "", ", and format them there"))
+	if slices.ContainsFunc(r.Case.Events(), func(e verdict.Event) bool { return e.Cause == model.CauseLostDisks }) {
+		s.Text += " Keep its old disk: the partitions that have lost every replica begin again at offset 0."
+	}
+	if !x.ZooKeeper {
+		isController := slices.Contains(slices.Concat(x.Voters, q.Voters, q.Removed), b.ID)
+		s.Command = visible.Command(kafkacmd.Format(cmp.Or(x.ClusterID, q.ClusterID), isController && (x.DynamicQuorum || q.Dynamic))...)
+		s.OnBroker = true
+	}
+	return s
+}
