@@ -59,7 +59,7 @@ release: ## archives, packages and checksums, in .build/dist (needs GoReleaser 2
 .PHONY: docs
 docs: .build/jsonref ## regenerate the reference pages and the output that the manual shows
 	.build/jsonref
-	go test ./check ./query -run 'Document$$|^TestFaults$$|^TestReference$$' -update
+	go test ./incident/check ./records/query -run 'Document$$|^TestFaults$$|^TestReference$$' -update
 	go test ./cli -run '^TestDocs' -update
 	go test ./cmd/kafsck-restore/command -run '^TestDocs' -update
 

@@ -46,7 +46,7 @@ func TestReplayDoesWithoutWhatBundlesMask(t *testing.T) {
 	masked := []uint32{keyUnregisterController}
 	for key, kind := range recordTypes {
 		if !reflect.DeepEqual(kind, bundledTypes[key]) != slices.Contains(masked, key) {
-			t.Errorf("bundles mask the new parts of %s. Check that kraft/replay.go does without them, or give bundles a new version; then list the type here", kind.name)
+			t.Errorf("bundles mask the new parts of %s. Check that format/kraft/replay.go does without them, or give bundles a new version; then list the type here", kind.name)
 		}
 	}
 }

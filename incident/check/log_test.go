@@ -122,7 +122,7 @@ func TestLogs(t *testing.T) {
 // kinds are the AnomalyKinds that package replica declares.
 func kinds(t *testing.T) []anomaly.Kind {
 	t.Helper()
-	names, err := filepath.Glob(filepath.Join(fixture.Root(t), "replica", "internal", "anomaly", "*.go"))
+	names, err := filepath.Glob(filepath.Join(fixture.Root(t), "replica", "anomaly", "*.go"))
 	if err != nil || len(names) == 0 {
 		t.Fatal(err, names)
 	}

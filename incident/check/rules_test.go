@@ -145,7 +145,7 @@ func rulesDocument() []byte {
 Each fault that a log, a file beside it, a directory, a broker or a cluster's metadata can have, with the finding that `+"`kafsck check`"+` makes of it and what shows that it does: a case (BR-…, see [cases.md](cases.md)), a recording
 by real brokers, or a test function. "nothing" is said of what looks wrong and is not. What the findings mean is in [findings.md](../docs/reference/findings.md).
 
-This file is made from the tables in check/rules_test.go and check/rules_dirs_test.go (`+"`make docs`"+`), and a test fails where a code, a case or a test that it names is not there.
+This file is made from the tables in incident/check/rules_test.go and incident/check/rules_dirs_test.go (`+"`make docs`"+`), and a test fails where a code, a case or a test that it names is not there.
 
 ## One log
 

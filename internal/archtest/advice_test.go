@@ -22,8 +22,7 @@ var runbookFolders = []string{"verdict/runbook", "internal/steps"}
 // mayMentionStarts names the files and folders that may mention a start or a stop, with the reason. None of them may
 // print Next.
 var mayMentionStarts = map[string]string{
-	"check":              "the remedies of findings, which the runbook shows as manual steps",
-	"incident/internal":  "the same",
+	"incident":           "the remedies of findings, which the runbook shows as manual steps",
 	"repair":             "why a plan or its application is refused while a broker runs",
 	"cli/usage":          "the remedies of a full disk",
 	"cmd/kafsck-restore": "why a restore is refused",

@@ -24,7 +24,7 @@ func TestLayout(t *testing.T) {
 			for _, line := range adviceIn(tree, f) {
 				t.Error(line + ": only the runbook says what to do next, or to start or stop a broker")
 			}
-			for _, line := range referencesIn(tree, f) {
+			for _, line := range referencesIn(tree, p, f) {
 				t.Error(line + ": an installed kafsck lacks this; give the fact in place")
 			}
 			for _, line := range storedEpochsIn(tree, p, f) {
@@ -48,14 +48,8 @@ func TestViolationsAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	broken := rules{
-		Folders: []folder{
-			{".", []string{"top"}},
-			{"top", []string{"middle", "bottom", "missing"}},
-			{"neighbour", nil},
-			{"middle", []string{"bottom"}},
-			{"bottom", nil}, {"writer", nil}, {"support", nil}, {"onlytests", nil}, {"missing", nil},
-		},
-		Remedies:    map[string]string{"support": "it is for tests only"},
+		Folders:     []string{".", "top", "neighbour", "middle", "bottom", "writer", "support", "onlytests"},
+		Restricted:  map[string]restriction{"bottom": {[]string{"middle"}, "go through middle"}},
 		Writers:     []string{"writer"},
 		TestSupport: []string{"support"},
 		Forbidden:   map[string]string{"testing": "put it in a test file", "unsafe": "do without"},
@@ -71,24 +65,25 @@ func TestViolationsAreFound(t *testing.T) {
 	}
 }
 
-// TestTableIsHeldDown proves that a wrong table is noticed too.
-func TestTableIsHeldDown(t *testing.T) {
-	wrong := rules{Folders: []folder{{"a", []string{"b", "gone"}}, {"b", []string{"a", "b"}}}}
-	want := []string{
-		"table: a → gone: gone has no rule of its own",
-		"table: b → a does not point down",
-		"table: b → b does not point down",
-	}
-	if got := wrong.checkTable(); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestDeepestFolderDecides(t *testing.T) {
-	r := rules{Folders: []folder{{"repair/apply", nil}, {"repair", nil}}}
-	for name, want := range map[string]string{"repair": "repair", "repair/plan": "repair", "repair/apply/internal/x": "repair/apply", "repairs": ""} {
-		if got, _ := r.folderOf(name); got.Path != want {
-			t.Errorf("%s is covered by %q, want %q", name, got.Path, want)
+func TestImportsOfTheProduct(t *testing.T) {
+	for _, c := range []struct {
+		name, imported string
+		allowed        bool
+	}{
+		{"repair", "incident/model", true},
+		{"incident/model", "repair", false},
+		{"incident/model", "incident/check", true},
+		{".", "cmd/kafsck-restore/cluster", false},
+		{"internal/words", "batch", false},
+		{"repair/apply", "repair/plan", true},
+		{"repair/apply", "broker", true},
+		{"cli/console", "internal/outfile", true},
+		{"verdict", "internal/outfile", false},
+		{"cli", "internal/fixture", false},
+		{"incident/scenario", "internal/fixture", true},
+	} {
+		if reason := product.whyNot(c.name, c.imported); (reason == "") != c.allowed {
+			t.Errorf("%s imports %s: the reason against it is %q, but allowed should be %v", c.name, c.imported, reason, c.allowed)
 		}
 	}
 }

@@ -10,8 +10,9 @@ import (
 
 // rules is what a tree is held against; see table_test.go for each field.
 type rules struct {
-	Folders     []folder
-	Remedies    map[string]string
+	Folders     []string
+	Restricted  map[string]restriction
+	Independent map[string]restriction
 	Writers     []string
 	TestSupport []string
 	Forbidden   map[string]string
@@ -19,50 +20,44 @@ type rules struct {
 	Libraries   map[string][]string
 }
 
-// folder is the import rule for the packages in one folder.
-type folder struct {
-	Path   string
-	MayUse []string
+// restriction lists the packages to which a rule does not apply, and gives the reason for the rule.
+type restriction struct {
+	Except []string
+	Reason string
 }
 
-// folderOf returns the rule that covers a package: that of the deepest folder which contains it.
-func (r *rules) folderOf(name string) (found folder, ok bool) {
-	for _, f := range r.Folders {
-		if below(name, f.Path) && len(f.Path) > len(found.Path) {
-			found, ok = f, true
-		}
+// level returns the position of a package's folder in the table: 0 for the top, and -1 if it is not listed.
+func (r *rules) level(name string) int {
+	folder, _, _ := strings.Cut(name, "/")
+	return slices.Index(r.Folders, folder)
+}
+
+// whyNot returns the reason for which one package of the module may not import another, or nothing if it may.
+func (r *rules) whyNot(name, imported string) string {
+	if r.level(imported) < r.level(name) {
+		return "imports point down; move what is needed below both, or let the caller pass it as a value"
 	}
-	return found, ok
-}
-
-// level returns the position of a folder in the table, 0 for the top, or -1 if it has no rule.
-func (r *rules) level(path string) int {
-	return slices.IndexFunc(r.Folders, func(f folder) bool { return f.Path == path })
-}
-
-// checkTable returns what is wrong with the table itself. A folder may name only folders that come
-// later in the table, so that no two folders can depend on each other.
-func (r *rules) checkTable() []string {
-	var bad []string
-	for i, f := range r.Folders {
-		for _, used := range f.MayUse {
-			switch level := r.level(used); {
-			case level < 0:
-				bad = append(bad, fmt.Sprintf("table: %s → %s: %s has no rule of its own", f.Path, used, used))
-			case level <= i:
-				bad = append(bad, fmt.Sprintf("table: %s → %s does not point down", f.Path, used))
-			}
-		}
+	if slices.Contains(r.TestSupport, name) {
+		return ""
 	}
-	return bad
+	if slices.Contains(r.TestSupport, imported) {
+		return "it is for tests only"
+	}
+	if rule, ok := r.Restricted[imported]; ok && !isBelowAny(name, rule.Except) {
+		return rule.Reason
+	}
+	if rule, ok := r.Independent[name]; ok && r.level(imported) == r.level(name) && !slices.Contains(rule.Except, imported) {
+		return rule.Reason
+	}
+	return ""
 }
 
 // check returns one line for each violation, each with its remedy, sorted.
 func (r *rules) check(t *tree) []string {
-	bad := r.checkTable()
+	var bad []string
 	for _, p := range t.packages {
-		if _, ok := r.folderOf(p.name); !ok {
-			bad = append(bad, fmt.Sprintf("%s: package is in no folder of the table; move it into one, or add a rule to internal/archtest/table_test.go", p.name))
+		if r.level(p.name) < 0 {
+			bad = append(bad, fmt.Sprintf("%s: package is in no folder of the table; move it into one, or add its folder to internal/archtest/table_test.go", p.name))
 		}
 		if len(p.files) > 0 && !slices.ContainsFunc(p.files, func(f *file) bool { return f.ast.Doc != nil }) {
 			bad = append(bad, fmt.Sprintf("%s: package has no doc comment; say in doc.go what it is for and what it never does", p.name))
@@ -86,10 +81,8 @@ func (r *rules) checkImports(t *tree, p *pkg, f *file) []string {
 	support := slices.Contains(r.TestSupport, p.name)
 	for path := range f.imports {
 		if imported := t.relative(path); imported != "" {
-			from, covered := r.folderOf(p.name)
-			to, _ := r.folderOf(imported)
-			if covered && from.Path != to.Path && !slices.Contains(from.MayUse, to.Path) {
-				bad = append(bad, fmt.Sprintf("%s: %s may not import %s: %s", f.name, p.name, imported, r.edgeRemedy(from.Path, to.Path)))
+			if reason := r.whyNot(p.name, imported); reason != "" {
+				bad = append(bad, fmt.Sprintf("%s: %s may not import %s: %s", f.name, p.name, imported, reason))
 			}
 			continue
 		}
@@ -108,22 +101,9 @@ func (r *rules) checkImports(t *tree, p *pkg, f *file) []string {
 	return bad
 }
 
-func (r *rules) edgeRemedy(from, to string) string {
-	if remedy := r.Remedies[to]; remedy != "" {
-		return remedy
-	}
-	switch lf, lt := r.level(from), r.level(to); {
-	case lt < 0:
-		return "it is not in the table"
-	case lt < lf:
-		return "imports point down; move what is needed below both, or let the caller pass it as a value"
-	}
-	return "the rule of its folder does not allow it; use a package that it allows, or extend the rule in internal/archtest/table_test.go"
-}
-
 func (r *rules) mayUse(name, path string) bool {
 	for library, users := range r.Libraries {
-		if below(path, library) && slices.ContainsFunc(users, func(user string) bool { return below(name, user) }) {
+		if below(path, library) && isBelowAny(name, users) {
 			return true
 		}
 	}

@@ -19,7 +19,7 @@ var mayReadStoredEpochs = map[string][]string{
 		"incident/model/extent.go", "incident/model/lateststart.go", "incident/model/remoteepochs.go",
 	},
 	"they report what the file has": {
-		"check", "incident/inspect/partition.go", "incident/inspect/remote.go",
+		"incident/check", "incident/inspect/partition.go", "incident/inspect/remote.go",
 		"incident/model/epochs.go", "incident/model/hotcopy.go", "incident/history/logevents.go",
 	},
 	"they predict what Kafka does with the file": {

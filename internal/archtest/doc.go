@@ -1,12 +1,11 @@
 // Package archtest holds the architecture of this module as data and a test
 // that fails when the code leaves it.
 //
-// The table (table_test.go) says for each folder which other folders it may
-// import. It also names the libraries and where they may be used, and the few
-// packages that may change the file system. The test then reads the tree:
+// The table (table_test.go) lists the folders from top to bottom. It also names
+// the libraries and where they may be used, and the few packages that may change
+// the file system. The test then reads the tree:
 //
-//   - an import of a package in another folder must be allowed by the table,
-//     and the table itself must point from top to bottom;
+//   - a folder imports only those below it;
 //   - every package must lie in a folder of the table, and have a doc comment;
 //   - no file outside the writers names os.Create, os.Rename, the same on
 //     *os.Root, or any other function that changes the file system;

@@ -25,7 +25,7 @@ func isBelowAny(name string, paths []string) bool {
 // decisionsIn finds the places at which a printer makes an answer, and those at which any other package than verdict sets a
 // field of a Case.
 func decisionsIn(t *tree, p *pkg, f *file) (bad []string) {
-	if !f.compiled || below(f.name, "verdict") {
+	if !f.compiled || p.name == "verdict" {
 		return nil
 	}
 	onlyShows := isBelowAny(f.name, printers)

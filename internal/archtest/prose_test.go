@@ -28,13 +28,13 @@ const proseRemedy = "never read a sentence that kafsck wrote; pass the fact besi
 // mayReadProse names the files and folders that are exempt, with the text that they read.
 var mayReadProse = map[string]string{
 	"batch/zstd.go":                             "a library's errors",
-	"check/sentences.go":                        "a client's errors",
+	"incident/check/sentences.go":               "a client's errors",
 	"cli/root.go":                               "a library's errors",
-	"query/compile.go":                          "a library's errors",
-	"query/rewrite.go":                          "a library's errors",
+	"records/query/compile.go":                  "a library's errors",
+	"records/query/rewrite.go":                  "a library's errors",
 	"cmd/kafsck-restore/cluster/client.go":      "a library's errors",
 	"serverlog":                                 "Kafka's server logs",
-	"check/message.go":                          "the wordings of Kafka's messages",
+	"incident/check/message.go":                 "the wordings of Kafka's messages",
 	"incident/loss/truncations.go":              "Kafka's server logs",
 	"cmd/kafsck-restore/clientconfig/stores.go": "PEM headers",
 	"internal/parse/number.go":                  "what the user typed",

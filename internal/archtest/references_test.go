@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/token"
 	"regexp"
+	"slices"
 )
 
 // sourceReference matches the name of something that exists only in the source tree.
@@ -12,8 +13,8 @@ var sourceReference = regexp.MustCompile(`\b(?:docs|deploy|conformance|testdata)
 
 // referencesIn returns the strings of a file that send the user to the source tree, which a
 // binary on a broker does not have. Help texts and messages must give the fact in place.
-func referencesIn(t *tree, f *file) (bad []string) {
-	if below(f.name, "internal/testing") {
+func referencesIn(t *tree, p *pkg, f *file) (bad []string) {
+	if slices.Contains(product.TestSupport, p.name) {
 		return nil
 	}
 	ast.Inspect(f.ast, func(n ast.Node) bool {

@@ -11,8 +11,8 @@ import (
 // places are the files with facts of a release that no table can derive. Each names the release that it was last compared
 // with, in the words of mark.
 var places = []struct{ file, mark, work string }{
-	{"kraft/tables.go", "those of Kafka %s.", "add the new metadata records, versions and tags"},
-	{"internaltopic/doc.go", "Kafka %s.", "add the new records of Kafka's own topics to the tables of this package"},
+	{"format/kraft/tables.go", "those of Kafka %s.", "add the new metadata records, versions and tags"},
+	{"format/internaltopic/doc.go", "Kafka %s.", "add the new records of Kafka's own topics to the tables of this package"},
 	{"broker/clusterstate/definitions.go", "of Kafka 2.4 to %s.", "add the new topic settings and their limits"},
 	{"broker/doc.go", "up to Kafka %s,", "compare the model with LogLoader, and add a release that loads differently to loadChanges"},
 	{"incident/controller/controller.go", "of Kafka 3.9 to %s.", "compare the model of elections with the controller"},
