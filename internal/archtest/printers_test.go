@@ -13,9 +13,6 @@ var printers = []string{"report", "tui"}
 // mayDecide lists the files among the printers that make an answer, by their reason.
 var mayDecide = map[string][]string{
 	"the browser makes its answer there, as cli does for the verbs": {"tui/state/load.go", "tui/state/verdict.go"},
-	"they serve the users of the released Go API, who give no answer": {
-		"report/compat.go", "report/page/compat.go", "report/diagnosis/compat.go", "report/repairs/compat.go",
-	},
 }
 
 func isBelowAny(name string, paths []string) bool {

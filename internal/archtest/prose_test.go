@@ -33,7 +33,7 @@ var mayReadProse = map[string]string{
 	"records/query/compile.go":                  "a library's errors",
 	"records/query/rewrite.go":                  "a library's errors",
 	"cmd/kafsck-restore/cluster/client.go":      "a library's errors",
-	"serverlog":                                 "Kafka's server logs",
+	"format/serverlog":                          "Kafka's server logs",
 	"incident/check/message.go":                 "the wordings of Kafka's messages",
 	"incident/loss/truncations.go":              "Kafka's server logs",
 	"cmd/kafsck-restore/clientconfig/stores.go": "PEM headers",

@@ -78,7 +78,7 @@ var product = rules{
 		"golang.org/x/text":                          {"format/textfile"},
 		"golang.org/x/term":                          {"cmd/kafsck-restore/command", "cli/console", "tui"},
 		"golang.org/x/sys":                           {"cli", "logdir", "records/literal", "records/search", "repair/apply", "internal/rofs", "internal/outfile"},
-		"github.com/google/go-cmp":                   {"internal/logtest", "internal/fixture", "internal/historytest", "internal/busytest"},
+		"github.com/google/go-cmp":                   {"incident/scenario"},
 		"github.com/rogpeppe/go-internal":            {"internal/logtest"},
 	},
 }

@@ -8,12 +8,14 @@ import (
 
 	"kafsck/incident/finding"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 func checkText(t *testing.T, c *Check) string {
 	t.Helper()
 	c.Paths = &page.Paths{Again: func(verb string, extra ...string) string { return "kafsck " + verb + " x" }}
-	c.Scope = &page.Scope{Brokers: 1, Partitions: 12, Replicas: 12, Segments: 12, Batches: 3, Bytes: 100, BytesVerified: 100}
+	c.Scope = &page.Scope{Brokers: 1, Partitions: 12, Replicas: 12, Segments: 12, Batches: 3, Bytes: 100, BytesVerified: 100,
+		Answer: &runbook.Answer{}}
 	var b bytes.Buffer
 	if err := c.Print(&b); err != nil {
 		t.Fatal(err)

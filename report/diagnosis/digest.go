@@ -36,7 +36,7 @@ type Statement struct {
 
 // DigestOf returns the digest of t. Call it after adding the last partition. bits is the exit code.
 func DigestOf(t *Triage, bits int) Digest {
-	t.finish("report")
+	t.finish()
 	v := t.verdict
 	d := Digest{Verdict: v, Headlines: t.headlines(bits), Unavoidable: t.unavoidable, Steps: t.answer.Steps, Remarks: t.remarks(true)}
 	for _, u := range slices.Backward(page.Commands(t.Paths).Unfinished) {

@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -15,6 +14,8 @@ import (
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/page"
+	"kafsck/verdict"
+	"kafsck/verdict/runbook"
 )
 
 // printAll returns the text of the bare command, loss, diff and check for some partitions.
@@ -23,20 +24,46 @@ func printAll(t *testing.T, scope *page.Scope, partitions []*model.Partition) []
 	paths := &page.Paths{Again: func(verb string, extra ...string) string {
 		return strings.Join(slices.Concat([]string{"kafsck", verb}, extra, []string{"copies"}), " ")
 	}}
-	verdicts, losses := &Triage{Paths: paths, Scope: scope}, &Losses{Paths: paths, Scope: scope}
-	diffs, checks := &Diff{Paths: paths, Scope: scope}, &Check{Paths: paths, Scope: scope}
-	for _, p := range partitions {
-		scope.Add(p, nil)
-		verdicts.Add(p)
-		losses.Add(p)
-		diffs.Add(p)
-		checks.Add(p)
+	var texts []string
+	for _, verb := range []string{"", "loss", "diff", "check"} {
+		s := new(*scope)
+		s.Verdict = verdict.Open(verdict.Inputs{}, verdict.Question{LossOnly: verb == "loss"})
+		printer := map[string]printer{
+			"":      verdictPrinter{&Triage{Paths: paths, Scope: s}},
+			"loss":  &Losses{Paths: paths, Scope: s},
+			"diff":  &Diff{Paths: paths, Scope: s},
+			"check": &Check{Paths: paths, Scope: s},
+		}[verb]
+		for _, p := range partitions {
+			s.Add(p, nil)
+			printer.Add(p)
+		}
+		answer(paths, s, verb)
+		var text strings.Builder
+		if err := printer.Print(&text); err != nil {
+			t.Fatal(err)
+		}
+		texts = append(texts, text.String())
 	}
-	var a, b, c, d strings.Builder
-	if err := errors.Join(verdicts.Print(&a, int(page.SoFar(scope).Status())), losses.Print(&b), diffs.Print(&c), checks.Print(&d)); err != nil {
-		t.Fatal(err)
-	}
-	return []string{a.String(), b.String(), c.String(), d.String()}
+	return texts
+}
+
+type printer interface {
+	Add(*model.Partition)
+	Print(io.Writer) error
+}
+
+type verdictPrinter struct{ *Triage }
+
+func (p verdictPrinter) Print(w io.Writer) error {
+	return p.Triage.Print(w, int(p.Scope.Verdict.Status()))
+}
+
+// answer gives a scope the answer to a verb's question, as cli does after the last partition.
+func answer(paths *page.Paths, scope *page.Scope, verb string) {
+	finished := verdict.Finish(scope.Verdict, verdict.Ending{Findings: scope.NodeFindings, Unread: scope.Errors})
+	state := runbook.NewState(finished, page.Commands(paths), scope.Metadata, scope.HotCopies)
+	scope.Answer = runbook.Decide(state, runbook.Question{Verb: verb})
 }
 
 // adviceOf returns what the text with this index from printAll has to say: a step, unless it only answers a question.

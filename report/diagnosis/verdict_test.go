@@ -45,7 +45,9 @@ func TestSheetFitsItsRoom(t *testing.T) {
 }
 
 func TestVerdictNamesWhatWasNotRead(t *testing.T) {
-	tr := &Triage{Paths: &page.Paths{Again: func(string, ...string) string { return "kafsck loss copies" }}, Scope: &page.Scope{}}
+	tr := &Triage{Paths: &page.Paths{Again: func(string, ...string) string { return "kafsck loss copies" }}, Scope: &page.Scope{Errors: 1}}
+	tr.Scope.Verdict = verdict.Open(verdict.Inputs{}, verdict.Question{})
+	answer(tr.Paths, tr.Scope, "")
 	tr.Errors([]logdir.PathError{{Path: "broker-1/t\x1b-0", Err: fmt.Errorf("read: input/output error")}})
 	var b strings.Builder
 	if err := tr.Print(&b, 2); err != nil {

@@ -9,12 +9,13 @@ import (
 
 	"kafsck/repair/plan"
 	"kafsck/report/page"
+	"kafsck/verdict/runbook"
 )
 
 func planText(t *testing.T, p *plan.Plan) string {
 	t.Helper()
 	var b bytes.Buffer
-	x := &RepairPlan{Plan: p, Paths: &page.Paths{Again: func(verb string, extra ...string) string { return "kafsck " + verb }}, Scope: &page.Scope{}}
+	x := &RepairPlan{Plan: p, Paths: &page.Paths{Again: func(verb string, extra ...string) string { return "kafsck " + verb }}, Scope: &page.Scope{Answer: &runbook.Answer{}}}
 	if err := x.Print(&b); err != nil {
 		t.Fatal(err)
 	}
