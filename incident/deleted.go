@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
@@ -58,7 +58,7 @@ func (inc *Incident) PositionsDeletedMs() (ms int64) {
 	return ms
 }
 
-func (inc *Incident) recentlyDeleted(cl *model.Cluster) (list []*clusterstate.Topic) {
+func (inc *Incident) recentlyDeleted(cl *model.Cluster) (list []*kraft.Topic) {
 	if cl.State == nil {
 		return nil
 	}

@@ -12,36 +12,21 @@ import (
 	"kafsck/internal/wire"
 )
 
-// These types apply to ZooKeeper clusters as well as KRaft clusters. They are declared in package kraft
-// because they are part of its released API.
-type (
-	Topic         = kraft.Topic
-	PartitionID   = kraft.PartitionID
-	Partition     = kraft.Partition
-	Change        = kraft.Change
-	Broker        = kraft.Broker
-	ConfigChange  = kraft.ConfigChange
-	FeatureChange = kraft.FeatureChange
-	Gap           = kraft.Gap
-	// TopicID is a topic's UUID. A topic that is deleted and created again gets a new one.
-	TopicID = wire.UUID
-)
-
 // standInPrefix starts every id from StandInID. No random UUID of Kafka has it.
 const standInPrefix = "kafsck\x00\x00"
 
 // StandInID returns the nth placeholder id for topics that have no id, as before Kafka 2.8. A
 // placeholder is only an internal key, and must never be shown.
-func StandInID(n int) (id TopicID) {
+func StandInID(n int) (id wire.UUID) {
 	binary.BigEndian.PutUint64(id[copy(id[:], standInPrefix):], uint64(n))
 	return id
 }
 
 // IsStandIn reports whether an id is from StandInID.
-func IsStandIn(id TopicID) bool { return string(id[:len(standInPrefix)]) == standInPrefix }
+func IsStandIn(id wire.UUID) bool { return string(id[:len(standInPrefix)]) == standInPrefix }
 
 // IDText returns Kafka's text form of an id, or "" if the topic has none.
-func IDText(id TopicID) string {
+func IDText(id wire.UUID) string {
 	if IsStandIn(id) {
 		return ""
 	}
@@ -68,22 +53,22 @@ type State struct {
 	// The state says nothing about later events.
 	EndTimeMs int64
 	// Gaps are the ranges of offsets that are missing or damaged in the source, in order.
-	Gaps []Gap
+	Gaps []kraft.Gap
 	// SnapshotEnd is the end offset of the newest snapshot that the state rests on, or 0. Gaps below it hide only history.
 	SnapshotEnd int64
 
-	Topics      map[TopicID]*Topic // includes deleted topics
-	Partitions  map[PartitionID]*Partition
-	Brokers     map[int32]*Broker
-	Configs     []ConfigChange             // oldest first
-	Features    map[string][]FeatureChange // by feature name, oldest first
-	Controllers []Controller               // oldest first
-	Pauses      []kraft.Pause              // oldest first
+	Topics      map[wire.UUID]*kraft.Topic // includes deleted topics
+	Partitions  map[kraft.PartitionID]*kraft.Partition
+	Brokers     map[int32]*kraft.Broker
+	Configs     []kraft.ConfigChange             // oldest first
+	Features    map[string][]kraft.FeatureChange // by feature name, oldest first
+	Controllers []Controller                     // oldest first
+	Pauses      []kraft.Pause                    // oldest first
 
 	indexOnce sync.Once
-	configs   map[configKey][]*ConfigChange
-	byName    map[string][]*Topic
-	counts    map[TopicID]int32
+	configs   map[configKey][]*kraft.ConfigChange
+	byName    map[string][]*kraft.Topic
+	counts    map[wire.UUID]int32
 }
 
 // Controller records that a node became the active controller.
@@ -99,7 +84,7 @@ type configKey struct {
 
 // buildIndexes runs on first use, so that a State can be written as a plain literal.
 func (s *State) buildIndexes() {
-	s.configs, s.byName = map[configKey][]*ConfigChange{}, map[string][]*Topic{}
+	s.configs, s.byName = map[configKey][]*kraft.ConfigChange{}, map[string][]*kraft.Topic{}
 	for c := range lists.Pointers(s.Configs) {
 		key := configKey{c.ResourceType, c.ResourceName, c.Name}
 		lists.AppendAt(s.configs, key, c)
@@ -107,26 +92,26 @@ func (s *State) buildIndexes() {
 	for _, t := range s.Topics {
 		lists.AppendAt(s.byName, t.Name, t)
 	}
-	s.counts = map[TopicID]int32{}
+	s.counts = map[wire.UUID]int32{}
 	for id := range s.Partitions {
 		s.counts[id.Topic] = max(s.counts[id.Topic], id.Partition+1)
 	}
 	for _, topics := range s.byName {
-		slices.SortFunc(topics, func(a, b *Topic) int {
+		slices.SortFunc(topics, func(a, b *kraft.Topic) int {
 			return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), slices.Compare(a.ID[:], b.ID[:]))
 		})
 	}
 }
 
 // TopicByName returns every topic that has had this name, oldest first. The caller must not modify the list.
-func (s *State) TopicByName(name string) []*Topic {
+func (s *State) TopicByName(name string) []*kraft.Topic {
 	s.indexOnce.Do(s.buildIndexes)
 	return s.byName[name]
 }
 
 // Last returns the newest state of a partition, or nil if the partition is not known.
-func (s *State) Last(topic TopicID, partition int32) *Change {
-	p := s.Partitions[PartitionID{Topic: topic, Partition: partition}]
+func (s *State) Last(topic wire.UUID, partition int32) *kraft.Change {
+	p := s.Partitions[kraft.PartitionID{Topic: topic, Partition: partition}]
 	if p == nil {
 		return nil
 	}
@@ -134,7 +119,7 @@ func (s *State) Last(topic TopicID, partition int32) *Change {
 }
 
 // LastGapFrom returns the last of some ordered gaps if it includes offsets from the given one on, or else nil.
-func LastGapFrom(gaps []Gap, offset int64) *Gap {
+func LastGapFrom(gaps []kraft.Gap, offset int64) *kraft.Gap {
 	if last := lists.LastOrNil(gaps); last != nil && last.To > offset {
 		return last
 	}
@@ -154,7 +139,7 @@ func (s *State) HasGapAfter(broker int32) bool {
 }
 
 // PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.
-func (s *State) PartitionCount(topic TopicID, atLeast int32) int32 {
+func (s *State) PartitionCount(topic wire.UUID, atLeast int32) int32 {
 	s.indexOnce.Do(s.buildIndexes)
 	return max(s.counts[topic], atLeast)
 }
@@ -177,7 +162,7 @@ func (s *State) Config(at int64, resourceType int8, resource, key string) (value
 
 // SettingsAt returns, for each setting stored at an offset, the change that set its value, oldest first. None of the
 // changes has a nil Value.
-func (s *State) SettingsAt(at int64) (out []ConfigChange) {
+func (s *State) SettingsAt(at int64) (out []kraft.ConfigChange) {
 	seen := map[configKey]bool{}
 	for _, c := range slices.Backward(s.Configs) {
 		key := configKey{c.ResourceType, c.ResourceName, c.Name}

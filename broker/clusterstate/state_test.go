@@ -7,7 +7,7 @@ import (
 )
 
 func TestWhenAGapHidesTheStateOfABroker(t *testing.T) {
-	gap := []Gap{{From: 10, To: 20}}
+	gap := []kraft.Gap{{From: 10, To: 20}}
 	for _, row := range []struct {
 		rule      string
 		lastEvent int64
@@ -21,7 +21,7 @@ func TestWhenAGapHidesTheStateOfABroker(t *testing.T) {
 		{"A snapshot before the gap does not", 5, kraft.Log{Gaps: gap, Snapshots: []kraft.Snapshot{{EndOffset: 10, Used: true}}}, true},
 		{"Nor does one that could not be used", 5, kraft.Log{Gaps: gap, Snapshots: []kraft.Snapshot{{EndOffset: 20}}}, true},
 	} {
-		row.log.Brokers = map[int32]*Broker{1: {Events: []kraft.BrokerEvent{{Offset: row.lastEvent}}}}
+		row.log.Brokers = map[int32]*kraft.Broker{1: {Events: []kraft.BrokerEvent{{Offset: row.lastEvent}}}}
 		if got := FromKRaft(&row.log, "").HasGapAfter(1); got != row.want {
 			t.Errorf("%s: %v, want %v", row.rule, got, row.want)
 		}

@@ -36,7 +36,7 @@ type Successor struct {
 // DeletedTopic is what is known of the deleted topic.
 type DeletedTopic struct {
 	// Successor is the topic in State, or nil if no cluster state has it.
-	Topic *Topic
+	Topic *kraft.Topic
 	State *State
 	// Partitions and Replicas are the highest counts that the inputs show.
 	Partitions int32

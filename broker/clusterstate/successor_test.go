@@ -9,13 +9,13 @@ import (
 
 func TestSuccessor(t *testing.T) {
 	const deletedAt = 10
-	set := func(offset int64, topic, name, value string) ConfigChange {
-		return ConfigChange{Offset: offset, ResourceType: kraft.ResourceTopic, ResourceName: topic, Name: name, Value: &value}
+	set := func(offset int64, topic, name, value string) kraft.ConfigChange {
+		return kraft.ConfigChange{Offset: offset, ResourceType: kraft.ResourceTopic, ResourceName: topic, Name: name, Value: &value}
 	}
-	deleted := func(changes ...ConfigChange) DeletedTopic {
+	deleted := func(changes ...kraft.ConfigChange) DeletedTopic {
 		state := new(State)
 		state.Configs = changes
-		return DeletedTopic{Topic: &Topic{Name: "t", RemovedAt: deletedAt}, State: state, Partitions: 2, Replicas: 3}
+		return DeletedTopic{Topic: &kraft.Topic{Name: "t", RemovedAt: deletedAt}, State: state, Partitions: 2, Replicas: 3}
 	}
 	kept := func(settings ...SuccessorSetting) []SuccessorSetting {
 		return append(settings, SuccessorSetting{"retention.bytes", "-1"}, SuccessorSetting{"retention.ms", "-1"})

@@ -4,14 +4,15 @@ import (
 	"testing"
 
 	"kafsck/format/kraft"
+	"kafsck/internal/wire"
 )
 
-func set(offset int64, resourceType int8, resource, key, value string) ConfigChange {
-	return ConfigChange{Offset: offset, ResourceType: resourceType, ResourceName: resource, Name: key, Value: &value}
+func set(offset int64, resourceType int8, resource, key, value string) kraft.ConfigChange {
+	return kraft.ConfigChange{Offset: offset, ResourceType: resourceType, ResourceName: resource, Name: key, Value: &value}
 }
 
-func stateWith(changes ...ConfigChange) *State {
-	return &State{Topics: map[TopicID]*Topic{{1}: {Name: "t"}}, Configs: changes, Controllers: []Controller{{Offset: 1, ID: 8}, {Offset: 50, ID: 9}}}
+func stateWith(changes ...kraft.ConfigChange) *State {
+	return &State{Topics: map[wire.UUID]*kraft.Topic{{1}: {Name: "t"}}, Configs: changes, Controllers: []Controller{{Offset: 1, ID: 8}, {Offset: 50, ID: 9}}}
 }
 
 func file(name string, pairs ...string) Properties {
@@ -27,7 +28,7 @@ func TestGet(t *testing.T) {
 		set(10, kraft.ResourceBroker, "", "log.retention.ms", "3"),
 		set(20, kraft.ResourceBroker, "1", "log.retention.ms", "2"),
 		set(30, kraft.ResourceTopic, "t", RetentionMs, "1"),
-		ConfigChange{Offset: 40, ResourceType: kraft.ResourceTopic, ResourceName: "t", Name: RetentionMs},
+		kraft.ConfigChange{Offset: 40, ResourceType: kraft.ResourceTopic, ResourceName: "t", Name: RetentionMs},
 	), []Properties{file("one", "node.id", "1", "log.retention.hours", "5", "log.retention.minutes", " 2 ")}, "t").OnBroker(1)
 	static := func(files ...Properties) TopicConfig { return NewTopicConfig(stateWith(), files, "t") }
 	hours := func(name, id, n string) Properties { return file(name, "node.id", id, "log.retention.hours", n) }

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/format/zookeeper"
 	"kafsck/internal/lists"
 )
@@ -78,7 +79,7 @@ func (s *Server) Read(chroot string) (*Cluster, error) {
 		state.SnapshotEnd = zxid + 1
 	}
 	for _, gap := range s.Gaps {
-		state.Gaps = append(state.Gaps, clusterstate.Gap(gap))
+		state.Gaps = append(state.Gaps, kraft.Gap(gap))
 	}
 	if r.oldController {
 		r.Newest = broker.Version{Major: 3, Minor: 3}
@@ -87,7 +88,7 @@ func (s *Server) Read(chroot string) (*Cluster, error) {
 		}
 	}
 	r.finishTopics()
-	lists.SortStableBy(state.Configs, func(a clusterstate.ConfigChange) int64 { return a.Offset })
+	lists.SortStableBy(state.Configs, func(a kraft.ConfigChange) int64 { return a.Offset })
 	for path, zxid := range r.invalid {
 		r.Invalid = append(r.Invalid, InvalidNode{path, zxid})
 	}

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"strings"
 
-	"kafsck/broker/clusterstate"
 	"kafsck/format/kraft"
 	"kafsck/internal/lists"
 )
@@ -33,7 +32,7 @@ func (r *replayer) setConfig(key nodeKey, w *write) {
 	}
 	maps.DeleteFunc(node.Config, func(name, _ string) bool { return IsSecret(name) })
 
-	change := clusterstate.ConfigChange{Offset: max(w.Zxid, c.zxid), TimeMs: w.TimeMs, FromSnapshot: w.fromSnapshot, ResourceType: kraft.ResourceTopic, ResourceName: key.name}
+	change := kraft.ConfigChange{Offset: max(w.Zxid, c.zxid), TimeMs: w.TimeMs, FromSnapshot: w.fromSnapshot, ResourceType: kraft.ResourceTopic, ResourceName: key.name}
 	if key.kind == BrokerConfigNode {
 		change.ResourceType, change.ResourceName = kraft.ResourceBroker, strings.TrimPrefix(key.name, "<default>")
 	}

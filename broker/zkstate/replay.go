@@ -7,6 +7,7 @@ import (
 	"kafsck/broker/clusterstate"
 	"kafsck/format/kraft"
 	"kafsck/format/zookeeper"
+	"kafsck/internal/wire"
 )
 
 const (
@@ -75,7 +76,7 @@ func (p Path) key() nodeKey { return nodeKey{p.Kind, string(p.Name), p.Number} }
 func newReplayer(s *Server, chroot string) *replayer {
 	state := &clusterstate.State{
 		Source: clusterstate.Source{Name: "ZooKeeper's data (" + s.Name() + ")", Numbering: Numbering},
-		Topics: map[clusterstate.TopicID]*kraft.Topic{}, Partitions: map[kraft.PartitionID]*kraft.Partition{}, Brokers: map[int32]*kraft.Broker{},
+		Topics: map[wire.UUID]*kraft.Topic{}, Partitions: map[kraft.PartitionID]*kraft.Partition{}, Brokers: map[int32]*kraft.Broker{},
 	}
 	return &replayer{
 		Cluster: &Cluster{Server: s, Chroot: chroot, State: state, PendingDeletes: map[string]Moment{}, Newest: lastZooKeeperRelease},

@@ -15,6 +15,7 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/format/zookeeper"
 	"kafsck/internal/fixture"
+	"kafsck/internal/wire"
 )
 
 func read(t testing.TB, m zookeeper.Member, chroot string) *zkstate.Cluster {
@@ -260,7 +261,7 @@ func TestPauseIsNoRestart(t *testing.T) {
 		}
 	}
 	var kinds []kraft.EventKind
-	processes := map[clusterstate.TopicID]bool{}
+	processes := map[wire.UUID]bool{}
 	for _, e := range read(t, zookeeper.Members([]zookeeper.Dir{dir})[0], "").State.Brokers[1].Events {
 		kinds, processes[e.IncarnationID] = append(kinds, e.Kind), true
 	}

@@ -6,10 +6,12 @@ import (
 
 	"kafsck/broker"
 	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
 	"kafsck/internal/lists"
 	"kafsck/internal/parse"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 	"kafsck/replica/stored"
 )
@@ -144,9 +146,9 @@ func misdated(s *broker.StoredSegment) bool {
 }
 
 // state returns the newest state of the partition in the cluster metadata, or nil.
-func (x *Replica) state() *clusterstate.Change {
+func (x *Replica) state() *kraft.Change {
 	if s := x.Topic.Cluster.State; s != nil && x.Dir.HasTopicID {
-		if p := s.Partitions[clusterstate.PartitionID{Topic: x.Dir.TopicID, Partition: x.Dir.Partition}]; p != nil {
+		if p := s.Partitions[kraft.PartitionID{Topic: x.Dir.TopicID, Partition: x.Dir.Partition}]; p != nil {
 			return lists.LastOrNil(p.Changes)
 		}
 	}
@@ -229,7 +231,7 @@ type uploads struct {
 }
 
 type uploadKey struct {
-	topic     clusterstate.TopicID
+	topic     wire.UUID
 	partition int32
 }
 
@@ -262,7 +264,7 @@ func (u *uploads) of(x *Replica) (to int64, unknown bool) {
 	if len(topics) == 0 {
 		return 0, true
 	}
-	firstAbsent := clusterstate.PartitionID{Topic: lists.Last(topics).ID, Partition: int32(u.read[cl])}
+	firstAbsent := kraft.PartitionID{Topic: lists.Last(topics).ID, Partition: int32(u.read[cl])}
 	return 0, cl.State.Partitions[firstAbsent] != nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"kafsck/format/zookeeper"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/copywindow"
@@ -23,7 +24,7 @@ func healthy() *model.Partition {
 	topic := &kraft.Topic{ID: clusterstate.StandInID(1), Name: "t", RemovedAt: -1}
 	part := &kraft.Partition{Changes: []kraft.Change{{Leader: 1, LeaderEpoch: 3, Members: &kraft.Members{Replicas: []int32{1, 2}}}}}
 	state := &clusterstate.State{
-		Topics:     map[clusterstate.TopicID]*kraft.Topic{topic.ID: topic},
+		Topics:     map[wire.UUID]*kraft.Topic{topic.ID: topic},
 		Partitions: map[kraft.PartitionID]*kraft.Partition{{Topic: topic.ID}: part},
 	}
 	dir := &logdir.Partition{Topic: "t", Dir: "t-0", State: logdir.Live, MetaFile: &logdir.File{}, EpochsFile: &logdir.File{}}

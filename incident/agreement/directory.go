@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -57,7 +58,7 @@ func knowsEverything(cl *model.Cluster) bool {
 	return s.Complete() && len(s.Logs) > 0 && len(s.Errors)+len(cl.ZooKeeper.Invalid) == 0
 }
 
-func currentTopic(s *clusterstate.State, name string) *clusterstate.Topic {
+func currentTopic(s *clusterstate.State, name string) *kraft.Topic {
 	if all := s.TopicByName(name); len(all) > 0 && lists.Last(all).RemovedAt < 0 {
 		return lists.Last(all)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker/clusterstate"
 	"kafsck/broker/zkstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
@@ -62,9 +63,9 @@ func assignments(s *clusterstate.State, b *logdir.Broker) (own int, foreign [][]
 			if dir.State != logdir.Live || topic == nil {
 				continue
 			}
-			switch part := s.Partitions[clusterstate.PartitionID{Topic: topic.ID, Partition: dir.Partition}]; {
+			switch part := s.Partitions[kraft.PartitionID{Topic: topic.ID, Partition: dir.Partition}]; {
 			case part == nil:
-			case slices.ContainsFunc(part.Changes, func(c clusterstate.Change) bool { return slices.Contains(c.Replicas, b.ID) }):
+			case slices.ContainsFunc(part.Changes, func(c kraft.Change) bool { return slices.Contains(c.Replicas, b.ID) }):
 				own++
 			default:
 				foreign = append(foreign, lists.Last(part.Changes).Replicas)

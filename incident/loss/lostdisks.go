@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -121,7 +122,7 @@ func (j *Finder) wasEmpty(d *model.DiskLoss) bool {
 func mayHaveBeenCleaned(p *model.Partition, d *model.DiskLoss) bool {
 	first := p.Changes[0]
 	end := p.Cluster.State.EndTimeMs
-	if next, ok := lists.Find(p.Changes, func(c clusterstate.Change) bool { return c.Offset > d.Last.Offset }); ok {
+	if next, ok := lists.Find(p.Changes, func(c kraft.Change) bool { return c.Offset > d.Last.Offset }); ok {
 		end = next.TimeMs
 	}
 	retention := p.Config().Get(clusterstate.RetentionMs).Int()

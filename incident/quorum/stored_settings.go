@@ -39,11 +39,11 @@ func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
 		return obstacle{}
 	}
 	oldest := cl.OldestRelease()
-	refused := slices.DeleteFunc(cl.State.SettingsAt(clusterstate.Now), func(c clusterstate.ConfigChange) bool {
+	refused := slices.DeleteFunc(cl.State.SettingsAt(clusterstate.Now), func(c kraft.ConfigChange) bool {
 		// A bundle has an asterisk in place of a value that could be a secret.
 		return c.ResourceType != kraft.ResourceTopic || *c.Value == "*" || clusterstate.Refusal(v, c.Name, *c.Value) == "" ||
 			!named && clusterstate.Refusal(oldest, c.Name, *c.Value) == "" ||
-			!slices.ContainsFunc(cl.State.TopicByName(c.ResourceName), func(t *clusterstate.Topic) bool { return t.RemovedAt < 0 })
+			!slices.ContainsFunc(cl.State.TopicByName(c.ResourceName), func(t *kraft.Topic) bool { return t.RemovedAt < 0 })
 	})
 	if len(refused) == 0 {
 		return obstacle{}

@@ -3,7 +3,7 @@ package reader
 import (
 	"slices"
 
-	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -32,7 +32,7 @@ func (g *PartitionDirs) removal() (why model.Removal, nameTaken bool) {
 	})
 	nameTaken = !served && len(g.liveDirs) > 0
 	if state != nil {
-		nameTaken = slices.ContainsFunc(state.TopicByName(g.topic), func(t *clusterstate.Topic) bool { return t.RemovedAt < 0 && t != known.Topic })
+		nameTaken = slices.ContainsFunc(state.TopicByName(g.topic), func(t *kraft.Topic) bool { return t.RemovedAt < 0 && t != known.Topic })
 	}
 	has := func(s logdir.DirState) bool {
 		return slices.ContainsFunc(g.dirs, func(m model.ReplicaDir) bool { return m.Dir.State == s && !m.Dir.Renamed })

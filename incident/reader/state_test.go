@@ -18,32 +18,33 @@ import (
 	"kafsck/incident/reader"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
+	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 
 // uncleanElectionState is what the controller of the recording unclean-election knew at stage-b,
 // written as a store other than KRaft would supply it.
-func uncleanElectionState(topic clusterstate.TopicID) *clusterstate.State {
+func uncleanElectionState(topic wire.UUID) *clusterstate.State {
 	const startMs = 1796003500000
-	change := func(offset, ms int64, leader, epoch, previous int32, isr ...int32) clusterstate.Change {
-		return clusterstate.Change{Offset: offset, TimeMs: startMs + ms, Leader: leader, LeaderEpoch: epoch, PrevLeader: previous, LeaderWritten: leader != previous,
+	change := func(offset, ms int64, leader, epoch, previous int32, isr ...int32) kraft.Change {
+		return kraft.Change{Offset: offset, TimeMs: startMs + ms, Leader: leader, LeaderEpoch: epoch, PrevLeader: previous, LeaderWritten: leader != previous,
 			Members: &kraft.Members{Replicas: []int32{1, 2}, ISR: isr}}
 	}
-	changes := []clusterstate.Change{
+	changes := []kraft.Change{
 		change(30, 14_994, 1, 0, -2, 1, 2),
 		change(61, 29_208, 1, 0, 1, 1),
 		change(93, 42_008, -1, 1, 1, 1),
 		change(201, 94_547, 2, 2, 1, 2),
 	}
 	changes[3].Unclean = true
-	id, one := clusterstate.PartitionID{Topic: topic}, "1"
+	id, one := kraft.PartitionID{Topic: topic}, "1"
 	return &clusterstate.State{
 		Source:     clusterstate.Source{Name: "version-2", Numbering: clusterstate.Numbering{Unit: "zxid", Hex: true}},
 		EndOffset:  215,
 		EndTimeMs:  startMs + 100_856,
-		Topics:     map[clusterstate.TopicID]*clusterstate.Topic{topic: {ID: topic, Name: "unclean-demo", CreatedAt: 26, RemovedAt: -1, RemovedMs: -1}},
-		Partitions: map[clusterstate.PartitionID]*clusterstate.Partition{id: {ID: id, Changes: changes}},
-		Configs:    []clusterstate.ConfigChange{{Offset: 27, ResourceType: kraft.ResourceTopic, ResourceName: "unclean-demo", Name: clusterstate.MinISR, Value: &one}},
+		Topics:     map[wire.UUID]*kraft.Topic{topic: {ID: topic, Name: "unclean-demo", CreatedAt: 26, RemovedAt: -1, RemovedMs: -1}},
+		Partitions: map[kraft.PartitionID]*kraft.Partition{id: {ID: id, Changes: changes}},
+		Configs:    []kraft.ConfigChange{{Offset: 27, ResourceType: kraft.ResourceTopic, ResourceName: "unclean-demo", Name: clusterstate.MinISR, Value: &one}},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
@@ -20,7 +21,7 @@ type oldTopic struct {
 	copies map[int32][]*model.Copy
 	found  map[*model.Copy]*model.Partition
 	// known is the topic's entry in state. Both are nil if no cluster state knows the topic.
-	known    *clusterstate.Topic
+	known    *kraft.Topic
 	state    *clusterstate.State
 	newestMs int64
 	bytes    int64

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
@@ -43,7 +44,7 @@ func lessonsOf(p *model.Partition, l *model.Loss) (list []lesson) {
 	before := p.Changes // the states up to the loss
 	if e := l.Election; e != nil {
 		config = config.At(e.Offset)
-		if at := slices.IndexFunc(before, func(c clusterstate.Change) bool { return c.Offset >= e.Offset }); at > 0 {
+		if at := slices.IndexFunc(before, func(c kraft.Change) bool { return c.Offset >= e.Offset }); at > 0 {
 			before = before[:at]
 		}
 	}
@@ -98,7 +99,7 @@ func flushLessons(flush clusterstate.Setting, replicas int) []lesson {
 }
 
 // couldReturn reports whether waiting for a broker could have brought back what an election lost.
-func couldReturn(p *model.Partition, l *model.Loss, before []clusterstate.Change) bool {
+func couldReturn(p *model.Partition, l *model.Loss, before []kraft.Change) bool {
 	for _, c := range slices.Backward(before) {
 		if c.Leader >= 0 {
 			return len(l.HeldBy) > 0 || !slices.Contains(p.Cluster.Dead, c.Leader)
@@ -154,7 +155,7 @@ const togetherMs = 3_000
 
 // wasWrittenAlone reports whether a leader without a follower in sync took records that an election lost. The last of
 // several dead brokers is alone in the ISR for a moment too, but it takes nothing. before ends at the election.
-func wasWrittenAlone(l *model.Loss, before []clusterstate.Change) bool {
+func wasWrittenAlone(l *model.Loss, before []kraft.Change) bool {
 	if len(l.HeldBy) > 1 {
 		return false
 	}

@@ -3,7 +3,7 @@ package narrate_test
 import (
 	"testing"
 
-	"kafsck/broker/clusterstate"
+	"kafsck/format/kraft"
 	"kafsck/incident/history"
 	"kafsck/verdict/narrate"
 )
@@ -16,7 +16,7 @@ func TestOutcomeNamesReelectionsWithUnknownLoss(t *testing.T) {
 		"for 2 the loss cannot be determined (1 of them re-elected the last leader)": {same, other},
 		"for 2 the loss cannot be determined (they re-elected the last leader)":      {same, same},
 	} {
-		p := &history.PartitionHistory{Topic: &clusterstate.Topic{}, Changes: make([]clusterstate.Change, 1), Unclean: elections}
+		p := &history.PartitionHistory{Topic: &kraft.Topic{}, Changes: make([]kraft.Change, 1), Unclean: elections}
 		n := narrate.CountElections([]*history.History{{Partitions: []*history.PartitionHistory{p}}})
 		if got := n.Outcome(); got != want {
 			t.Errorf("got %q, want %q", got, want)
