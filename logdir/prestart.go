@@ -59,15 +59,12 @@ type PrestartLog struct {
 	// directory on a disk.
 	Dir, End *Partition
 
-	kept *[]*Segment // a pointer, because released code may compare these values
+	kept []*Segment
 }
 
 // Kept returns the segments in the file, even if Dir is nil. It returns nil if only a bundle describes the file.
 func (l *PrestartLog) Kept() []*Segment {
-	if l.kept == nil {
-		return nil
-	}
-	return *l.kept
+	return l.kept
 }
 
 // attachPrestartFiles fills in Partition.Prestart, once the brokers are known.
@@ -182,7 +179,7 @@ func (d *discovery) attach(f prestartFile) {
 			return l.TopicID == "" || !p.HasTopicID || p.TopicID.String() == l.TopicID
 		})
 		if len(dirs) == 0 {
-			kept.kept = new(d.segmentsOf(origin, f.in.fsys))
+			kept.kept = d.segmentsOf(origin, f.in.fsys)
 			if len(l.Segments) > 0 {
 				d.addFormerEnd(home, origin, f.in.fsys)
 			}
@@ -193,7 +190,7 @@ func (d *discovery) attach(f prestartFile) {
 		if p.Collected == nil {
 			kept.Dir = p
 			kept.End = end
-			kept.kept = new(end.Segments)
+			kept.kept = end.Segments
 		} else {
 			file.Logs = file.Logs[:len(file.Logs)-1] // a bundle has no batches to compare it with
 		}

@@ -253,8 +253,8 @@ func positionOf(v *topics.GroupView, p *topics.GroupPosition) groupOffsetLine {
 			l.Stop.IntactOn = brokerOf(s.IntactOn)
 		}
 	}
-	l.EarlierMoves = p.Movements().Earlier
-	for _, moved := range p.Movements().List {
+	l.EarlierMoves = p.Movements.Earlier
+	for _, moved := range p.Movements.List {
 		move := moveLine{Kind: string(moved.Kind), From: moved.From, To: moved.To, DeletedTo: moved.DeletedTo, Lost: moved.Lost, Readable: moved.Readable}
 		move.Time, move.TimeMs = timestamp(moved.ToMs)
 		l.Moves = append(l.Moves, move)

@@ -16,7 +16,7 @@ func findUnrelated(p *model.Partition) error {
 	}
 	copies := slices.DeleteFunc(slices.Collect(p.ReadableCopies), (*model.Copy).IsBareCheckpoint)
 	for _, c := range copies {
-		c.Unrelated = new([]int)
+		c.Unrelated = nil
 	}
 	for i, a := range copies {
 		for _, b := range copies[i+1:] {
@@ -25,8 +25,8 @@ func findUnrelated(p *model.Partition) error {
 				return err
 			}
 			if !shares && a.Broker != b.Broker {
-				*a.Unrelated = append(*a.Unrelated, b.Index)
-				*b.Unrelated = append(*b.Unrelated, a.Index)
+				a.Unrelated = append(a.Unrelated, b.Index)
+				b.Unrelated = append(b.Unrelated, a.Index)
 			}
 		}
 	}

@@ -80,8 +80,7 @@ type Copy struct {
 
 	// Unrelated has the Index of each copy that is only assumed to be of the same partition, and has no batch in common
 	// with this one.
-	// It is a pointer, because released code may compare copies.
-	Unrelated *[]int
+	Unrelated []int
 
 	Disk *Disk
 	End  LogEnd

@@ -18,7 +18,7 @@ func (p *Partition) HasUnknownIdentity() bool { return p.Assumed || p.Number < 0
 
 // IsRelatedTo reports whether the names or a common batch show two copies to be of one partition.
 func (c *Copy) IsRelatedTo(other *Copy) bool {
-	return c.Unrelated == nil || !slices.Contains(*c.Unrelated, other.Index)
+	return !slices.Contains(c.Unrelated, other.Index)
 }
 
 // IsBareCheckpoint reports whether a leader-epoch-checkpoint was given without any segment.

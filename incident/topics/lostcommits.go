@@ -159,5 +159,5 @@ func (g *Groups) MayKeep(gap CommitGap, group string, views GroupViews) bool {
 		return v.Partition == gap.Partition
 	}
 	// The states of one share group are spread over all partitions.
-	return v.State != nil && v.State.Kind == internaltopic.ShareGroup || slices.ContainsFunc(v.otherPositions(), func(p *GroupPosition) bool { return p.Share })
+	return v.State != nil && v.State.Kind == internaltopic.ShareGroup || slices.ContainsFunc(v.others, func(p *GroupPosition) bool { return p.Share })
 }

@@ -20,16 +20,8 @@ type GroupPosition struct {
 	// Expired is set if the commit has its own expiry time, and that is before the newest record of __consumer_offsets.
 	// The broker drops such a commit at its next check.
 	Expired bool
-	// movements is a pointer, because released code may compare positions.
-	movements *Movements
-}
-
-// Movements returns how the position has moved other than by reading. It needs GroupQuery.Follows.
-func (p *GroupPosition) Movements() Movements {
-	if p.movements == nil {
-		return Movements{}
-	}
-	return *p.movements
+	// Movements says how the position has moved other than by reading. It needs GroupQuery.Follows.
+	Movements Movements
 }
 
 // Reset is the offset to which the position should be moved: back, so that nothing is skipped, up to the log start, or past a
@@ -62,15 +54,8 @@ type GroupView struct {
 	list                       *viewList
 	from, to                   uint32 // its positions in list
 	pendingFrom, pendingBehind uint32
-	// others are those of Groups.otherPositions. It is a pointer, because released code may compare views.
-	others *[]*GroupPosition
-}
-
-func (v *GroupView) otherPositions() []*GroupPosition {
-	if v.others == nil {
-		return nil
-	}
-	return *v.others
+	// others are those of Groups.otherPositions.
+	others []*GroupPosition
 }
 
 // viewList holds the positions of all views, in little memory.
@@ -102,7 +87,7 @@ func (l *viewList) position(i uint32) GroupPosition {
 		p.Meeting.Lag = p.Meeting.LogEnd - p.Offset
 	}
 	if moved, found := l.groups.movements[x.row.key]; found && !p.Pending && !p.Deleted {
-		p.movements = &moved
+		p.Movements = moved
 	}
 	p.Expired = !p.Deleted && p.ExpireMs >= 0 && p.ExpireMs < l.groups.newestMs(x.row)
 	return p
@@ -133,7 +118,7 @@ func (v *GroupView) Positions() iter.Seq[GroupPosition] {
 				return
 			}
 		}
-		for _, p := range v.otherPositions() {
+		for _, p := range v.others {
 			if !yield(*p) {
 				return
 			}
@@ -148,7 +133,7 @@ func (v *GroupView) Pending() iter.Seq[GroupPosition] {
 
 // Len counts the positions, deleted ones too, and the pending commits.
 func (v *GroupView) Len() (positions, pending int) {
-	return int(v.to-v.from) + len(v.otherPositions()), int(v.pendingBehind - v.pendingFrom)
+	return int(v.to-v.from) + len(v.others), int(v.pendingBehind - v.pendingFrom)
 }
 
 // Count counts the positions, other than deleted ones, for which is returns true.
@@ -159,7 +144,7 @@ func (v *GroupView) Count(is func(m *Meeting) bool) int {
 			n++
 		}
 	}
-	for _, p := range v.otherPositions() {
+	for _, p := range v.others {
 		if is(&p.Meeting) {
 			n++
 		}
@@ -273,7 +258,8 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 		}
 		if wanted(c.Group, home) {
 			v, p, log := find(GroupView{Cluster: c.Cluster, Group: c.Group, Partition: home, list: l}), &GroupPosition{Commit: c, Meeting: c.Meet(nil)}, nameAndNumber{c.Topic, c.Partition}
-			v.others, l.others[log] = new(append(v.otherPositions(), p)), append(l.others[log], p)
+			v.others = append(v.others, p)
+			l.others[log] = append(l.others[log], p)
 		}
 	}
 	if f.Partition != nil {

@@ -85,7 +85,7 @@ func trouble(p *topics.GroupPosition) int {
 		return 3
 	case p.Meeting.Harmful():
 		return 0
-	case p.Meeting.Kind == topics.BelowStart || p.Meeting.Affected() || len(p.Movements().List) > 0:
+	case p.Meeting.Kind == topics.BelowStart || p.Meeting.Affected() || len(p.Movements.List) > 0:
 		return 1
 	}
 	return 2

@@ -99,7 +99,7 @@ func (p *groupPosition) level() narrate.Level {
 	switch m := &p.Meeting; {
 	case m.Harmful():
 		return narrate.LevelLoss
-	case m.Affected(), p.Movements().Has(topics.Jumped), p.Movements().Has(topics.MayHaveJumped):
+	case m.Affected(), p.Movements.Has(topics.Jumped), p.Movements.Has(topics.MayHaveJumped):
 		return narrate.LevelWarning
 	case m.Kind == topics.InLog:
 		return narrate.LevelOK

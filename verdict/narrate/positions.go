@@ -97,7 +97,7 @@ func ExplainPosition(v *topics.GroupView, p *topics.GroupPosition) (out []string
 	case m.AtOpenTransaction:
 		out = append(out, "A read_committed consumer gets nothing more until the transaction ends. kafsck txns shows what is known of it.")
 	}
-	out = append(out, explainMovements(p.Movements())...)
+	out = append(out, explainMovements(p.Movements)...)
 	if m.Absent {
 		return out
 	}
