@@ -12,7 +12,7 @@ import (
 
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
-	"kafsck/repair"
+	"kafsck/logdir"
 	"kafsck/repair/plan"
 )
 
@@ -197,7 +197,7 @@ func TestPatchesAdoptAndRebuild(t *testing.T) {
 	requireSameContents(t, "adopted", contentsOf(t, cluster), contentsOf(t, copied))
 
 	cluster = filepath.Join(recording, "separate", "stopped")
-	for _, dir := range append(glob(t, cluster, "*", repair.MetadataDir), filepath.Join(cluster, "broker-9")) {
+	for _, dir := range append(glob(t, cluster, "*", logdir.MetadataDir), filepath.Join(cluster, "broker-9")) {
 		if err := os.RemoveAll(dir); err != nil {
 			t.Fatal(err)
 		}

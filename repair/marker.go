@@ -82,7 +82,7 @@ func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Parti
 	}
 	with, err := b.predictCuts(t, nil, func(p *logdir.Partition) bool { return without[p] != nil })
 	for _, p := range t.Dir.Partitions {
-		if cuts := Beyond(without[p], with[p]); len(cuts) > 0 {
+		if cuts := plan.Beyond(without[p], with[p]); len(cuts) > 0 {
 			harmed = append(harmed, offsetsOf(cuts)+p.Name())
 		}
 	}
@@ -90,7 +90,7 @@ func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Parti
 }
 
 // offsetsOf returns "offsets 10–29 of " for some cuts, or "" if their offsets are unknown.
-func offsetsOf(cuts []StartCut) string {
+func offsetsOf(cuts []plan.StartCut) string {
 	from, to := int64(math.MaxInt64), int64(0)
 	for _, c := range cuts {
 		if c.From < c.To {
@@ -101,14 +101,14 @@ func offsetsOf(cuts []StartCut) string {
 }
 
 // predictCuts predicts what a start of the plan's release removes from the unrepaired logs.
-func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdir.Partition) bool) (map[*logdir.Partition][]StartCut, error) {
+func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdir.Partition) bool) (map[*logdir.Partition][]plan.StartCut, error) {
 	started, err := broker.Start(b.Ctx, t.Dir.Broker, broker.StartOptions{Version: b.Kafka, Clean: clean, Only: func(p *logdir.Partition) bool {
 		return p.LogDir == t.Dir && p.State != logdir.Delete && asked(p)
 	}})
 	if err != nil {
 		return nil, err
 	}
-	out := map[*logdir.Partition][]StartCut{}
+	out := map[*logdir.Partition][]plan.StartCut{}
 	for _, d := range started.Dirs {
 		if d.LogDir != t.Dir {
 			continue
@@ -118,11 +118,11 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 			case p.Skipped:
 			case p.Err != nil && clean == nil: // the outcome with the marker is unknown too
 			case p.Err != nil:
-				out[p.Partition] = []StartCut{{File: "it could not be read", Bytes: 1}}
+				out[p.Partition] = []plan.StartCut{{File: "it could not be read", Bytes: 1}}
 			case p.Loaded.Outcome == broker.DirOffline || p.Loaded.Outcome == broker.BrokerAborts:
-				out[p.Partition] = append(StartCuts(p.Loaded), StartCut{File: "the start fails there", Bytes: 1})
+				out[p.Partition] = append(plan.StartCuts(p.Loaded), plan.StartCut{File: "the start fails there", Bytes: 1})
 			default:
-				if cuts := StartCuts(p.Loaded); len(cuts) > 0 {
+				if cuts := plan.StartCuts(p.Loaded); len(cuts) > 0 {
 					out[p.Partition] = cuts
 				}
 			}

@@ -17,9 +17,6 @@ import (
 	"kafsck/segment"
 )
 
-// MetadataDir is the directory of the cluster metadata log.
-const MetadataDir = logdir.MetadataDir
-
 // restoredCodes are the findings that a restore repairs.
 var restoredCodes = []finding.Code{finding.MetadataLogDamaged, finding.MetadataSnapshotMissing, finding.MetadataSnapshotUnusable, finding.MetadataSnapshotConflict, finding.VoterDirectoryMismatch}
 
@@ -44,14 +41,14 @@ func (b *builder) restoreNode(t *assemble.Target, r *quorum.MetadataRestore) {
 	end := r.Log.EndOffset
 	switch {
 	case r.FromSnapshot:
-		subject = fmt.Sprintf("the segments of %s are removed with their indexes, producer snapshots and epochs, so that the node starts from its snapshot at offset %d", MetadataDir, end)
+		subject = fmt.Sprintf("the segments of %s are removed with their indexes, producer snapshots and epochs, so that the node starts from its snapshot at offset %d", logdir.MetadataDir, end)
 		missing = "the snapshot knows every partition on these disks, but changes that only the log has are lost"
 	case r.Source != r.Target.Metadata:
-		subject = fmt.Sprintf("%s is rebuilt from %s, up to %s (%s)", MetadataDir, r.Source.Dir, numbers.Position(end-1), time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339))
+		subject = fmt.Sprintf("%s is rebuilt from %s, up to %s (%s)", logdir.MetadataDir, r.Source.Dir, numbers.Position(end-1), time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339))
 	case slices.ContainsFunc(r.Log.Snapshots, func(s kraft.Snapshot) bool { return !s.Complete }):
-		subject = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", MetadataDir, end-1)
+		subject = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", logdir.MetadataDir, end-1)
 	default:
-		subject = MetadataDir + " keeps its records"
+		subject = logdir.MetadataDir + " keeps its records"
 	}
 	if b.changesVoters() {
 		subject += ". The new voters are appended"
@@ -70,7 +67,7 @@ func (b *builder) restoreNode(t *assemble.Target, r *quorum.MetadataRestore) {
 func (b *builder) metadataEdits(t *assemble.Target, r *quorum.MetadataRestore) (edits []plan.Edit) {
 	keep := map[string]bool{"quorum-state": true, "partition.metadata": true}
 	write := func(name string, e plan.Edit) {
-		e.File = path.Join(MetadataDir, name)
+		e.File = path.Join(logdir.MetadataDir, name)
 		edits = append(edits, e)
 		keep[name] = true
 	}
@@ -103,7 +100,7 @@ func (b *builder) metadataEdits(t *assemble.Target, r *quorum.MetadataRestore) (
 	if own != nil {
 		for f := range own.AllFiles() {
 			if !keep[f.Name] {
-				edits = append(edits, assemble.Remove(path.Join(MetadataDir, f.Name)))
+				edits = append(edits, assemble.Remove(path.Join(logdir.MetadataDir, f.Name)))
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/internal/wire"
 	"kafsck/internal/words"
+	"kafsck/logdir"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )
@@ -45,7 +46,7 @@ func (b *builder) metadataLogOf(x *locatedFinding) *kraft.Log {
 }
 
 func (b *builder) repairMetadataFile(x *locatedFinding, log *kraft.Log) {
-	file := path.Join(MetadataDir, path.Base(x.At.File))
+	file := path.Join(logdir.MetadataDir, path.Base(x.At.File))
 	for i, a := range b.Plan.Actions {
 		if a.Root == x.target.Index && slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == file }) {
 			answer(&b.Plan.Actions[i], x) // it restores the entire log
@@ -53,15 +54,15 @@ func (b *builder) repairMetadataFile(x *locatedFinding, log *kraft.Log) {
 		}
 	}
 	add := func(kind plan.Kind, edit plan.Edit, subject, why string) {
-		b.addTo(x.target, nil, plan.Action{Kind: kind, Dir: MetadataDir, Edits: []plan.Edit{edit}}, []*locatedFinding{x}, subject, why)
+		b.addTo(x.target, nil, plan.Action{Kind: kind, Dir: logdir.MetadataDir, Edits: []plan.Edit{edit}}, []*locatedFinding{x}, subject, why)
 	}
 	switch x.Code {
 	case finding.EpochFileMalformed:
 		epochs := raftEpochs(log)
-		add(plan.RewriteEpochs, assemble.WriteEpochs(MetadataDir, epochs), describeEpochs(epochs), "the new file comes from the elections in the metadata log")
+		add(plan.RewriteEpochs, assemble.WriteEpochs(logdir.MetadataDir, epochs), describeEpochs(epochs), "the new file comes from the elections in the metadata log")
 	case finding.PartitionMetadataMalformed:
 		id := metadataTopicID.String()
-		add(plan.WritePartitionMeta, assemble.WriteTopicID(MetadataDir, id), id, "the metadata log always has this id")
+		add(plan.WritePartitionMeta, assemble.WriteTopicID(logdir.MetadataDir, id), id, "the metadata log always has this id")
 	case finding.QuorumState:
 		next := log.RaftEpoch + 1
 		text := assemble.QuorumState(next, []int32{x.target.Dir.Broker.ID}, log.KRaftVersion >= 1)

@@ -82,7 +82,7 @@ func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, fil
 			panic(fmt.Sprintf("repair: %s is not a target", p.Dir))
 		}
 		files[i].Written = dir + "/leader-epoch-checkpoint"
-		list = append(list, apply.File{Name: files[i].Written, Plan: p})
+		list = append(list, apply.File{Name: files[i].Written, Dir: p.Dir, Live: p.Live, Entries: p.Cache(), VerifyInputs: p.Verify})
 	}
 	if len(list) == 0 {
 		return nil

@@ -12,7 +12,6 @@ import (
 	"kafsck/cli/place"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
-	"kafsck/repair"
 )
 
 // Target is what the PATHs of kafsck repair stand for.
@@ -49,7 +48,7 @@ func FindTarget(paths []string) (*Target, error) {
 			logDir = around.LogDir
 			partition = fmt.Sprint(around.Name.Topic, "-", around.Name.Partition)
 		}
-		isMetadata := partition == repair.MetadataDir
+		isMetadata := partition == logdir.MetadataDir
 		t.NodeFiles = t.NodeFiles && (isMetadata || dir != p && logdir.IsLogDir(os.DirFS(dir)))
 		t.EpochFiles = t.EpochFiles && filepath.Base(p) == "leader-epoch-checkpoint"
 		if partition != "" && !isMetadata {

@@ -77,6 +77,8 @@ func TestImportsOfTheProduct(t *testing.T) {
 		{"internal/words", "batch", false},
 		{"repair/apply", "repair/plan", true},
 		{"repair/apply", "broker", true},
+		{"repair/apply", "repair", false},
+		{"repair/apply", "repair/epochfile", false},
 		{"cli/console", "internal/outfile", true},
 		{"verdict", "internal/outfile", false},
 		{"cli", "internal/fixture", false},

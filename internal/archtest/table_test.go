@@ -19,7 +19,7 @@ var product = rules{
 	// Independent packages import nothing of their own folder, apart from the packages that are named with them.
 	Independent: map[string]restriction{
 		"repair/apply": {
-			[]string{"repair", "repair/epochfile", "repair/plan"},
+			[]string{"repair/plan"},
 			"it verifies a result without the code that planned it",
 		},
 	},

@@ -14,7 +14,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/format/checkpoint"
 	"kafsck/internal/outfile"
-	"kafsck/repair/epochfile"
+	"kafsck/repair/plan"
 )
 
 // Refused is the error for an operation that was refused for safety. Nothing was written.
@@ -24,10 +24,14 @@ func (r *Refused) Error() string { return r.Reason }
 
 func refused(format string, args ...any) error { return &Refused{fmt.Sprintf(format, args...)} }
 
-// File is one file to write.
+// File is one leader-epoch-checkpoint to write.
 type File struct {
-	Name string // slash path below OUT
-	Plan *epochfile.EpochPlan
+	Name    string // slash path below OUT
+	Dir     string // shown path of the partition directory that it was derived from
+	Live    bool   // a running process holds the lock of that log directory
+	Entries epoch.Cache
+	// VerifyInputs returns plan.ErrChanged if a file has changed since the entries were derived from it.
+	VerifyInputs func() error
 }
 
 // dir is the part of outfile.Dir that Epochs uses. Tests substitute one that fails.
@@ -37,7 +41,7 @@ type dir interface {
 	Discard()
 }
 
-// Epochs writes the new leader-epoch-checkpoint of each plan below the directory out, which must not exist, and
+// Epochs writes the files below the directory out, which must not exist, and
 // verifies them. keepOut lists the host paths of the inputs, below which nothing may be written.
 //
 // The error is a *Refused, or a failed read or write.
@@ -72,8 +76,8 @@ func MayCreate(out string, keepOut []string) error {
 
 func write(out string, files []File, open func() (dir, error)) error {
 	for _, f := range files {
-		if f.Plan.Live {
-			return refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", f.Plan.Dir)
+		if f.Live {
+			return refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", f.Dir)
 		}
 	}
 	d, err := open()
@@ -85,14 +89,14 @@ func write(out string, files []File, open func() (dir, error)) error {
 	}
 	defer d.Discard()
 	for _, f := range files {
-		if err := d.WriteFile(f.Name, bytes.NewReader(f.Plan.Text()), time.Time{}); err != nil {
+		if err := d.WriteFile(f.Name, bytes.NewReader(checkpoint.FormatEpochs(f.Entries)), time.Time{}); err != nil {
 			return err
 		}
 	}
 	// Check as late as possible, because the output must match the current state of the inputs.
 	for _, f := range files {
-		if err := f.Plan.Verify(); err != nil {
-			if errors.Is(err, epochfile.ErrChanged) {
+		if err := f.VerifyInputs(); err != nil {
+			if errors.Is(err, plan.ErrChanged) {
 				return refused("%v; nothing was written", err)
 			}
 			return err
@@ -105,26 +109,26 @@ func write(out string, files []File, open func() (dir, error)) error {
 		return err
 	}
 	for _, f := range files {
-		if err := verify(filepath.Join(out, filepath.FromSlash(f.Name)), f.Plan); err != nil {
+		if err := verify(filepath.Join(out, filepath.FromSlash(f.Name)), f.Entries); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// verify reads a written file back and compares it with the plan.
-func verify(path string, p *epochfile.EpochPlan) error {
+// verify reads a written file back and compares it with its entries.
+func verify(path string, entries epoch.Cache) error {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
 	parsed := checkpoint.ParseEpochs(b)
 	switch {
-	case !bytes.Equal(b, p.Text()):
+	case !bytes.Equal(b, checkpoint.FormatEpochs(entries)):
 		return fmt.Errorf("%s: the file read back differs from what was written", path)
 	case parsed.Malformed != nil:
 		return fmt.Errorf("%s: %v", path, parsed.Malformed)
-	case !slices.Equal(epoch.Load(parsed.Entries), p.Cache()):
+	case !slices.Equal(epoch.Load(parsed.Entries), entries):
 		return fmt.Errorf("%s: Kafka would drop some of these entries when it loads the file", path)
 	}
 	return nil

@@ -39,7 +39,7 @@ func input(t *testing.T) (dir string, files []File) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files = append(files, File{"t-0/leader-epoch-checkpoint", plan})
+		files = append(files, File{"t-0/leader-epoch-checkpoint", plan.Dir, plan.Live, plan.Cache(), plan.Verify})
 	}
 	return dir, files
 }
@@ -108,7 +108,7 @@ func TestRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 		},
-		"a broker runs":      func(_ *testing.T, _, _ string, files []File) { files[0].Plan.Live = true },
+		"a broker runs":      func(_ *testing.T, _, _ string, files []File) { files[0].Live = true },
 		"epoch file changed": touch("t-0/leader-epoch-checkpoint", "0\n1\n1 0\n"),
 		"epoch file gone": func(t *testing.T, dir, _ string, _ []File) {
 			if err := os.Remove(filepath.Join(dir, "t-0/leader-epoch-checkpoint")); err != nil {

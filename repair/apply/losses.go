@@ -13,7 +13,6 @@ import (
 
 	"kafsck/internal/spans"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -83,7 +82,7 @@ func (l *layout) logs(r *root) []*logOf {
 		}
 	}
 	if l.restoresMetadata(r) {
-		delete(byDir, repair.MetadataDir)
+		delete(byDir, logdir.MetadataDir)
 	}
 	return slices.SortedFunc(maps.Values(byDir), func(a, b *logOf) int { return cmp.Compare(a.dir, b.dir) })
 }

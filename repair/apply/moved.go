@@ -11,7 +11,6 @@ import (
 
 	"kafsck/format/checkpoint"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
@@ -43,7 +42,7 @@ func (b backup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
 		err = json.Unmarshal(record, &done)
 	}
 	for _, a := range done.Plan.Actions {
-		if isRefetch(&a) && a.Dir != repair.MetadataDir && slices.Contains(j.Removed, a.Dir) {
+		if isRefetch(&a) && a.Dir != logdir.MetadataDir && slices.Contains(j.Removed, a.Dir) {
 			logs = append(logs, j.movedLog(a.Dir))
 		}
 	}

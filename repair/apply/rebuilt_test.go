@@ -15,7 +15,7 @@ import (
 	"kafsck/broker/clusterstate"
 	"kafsck/format/kraft"
 	"kafsck/internal/fixture"
-	"kafsck/repair"
+	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/repair/rebuild"
 )
@@ -24,8 +24,8 @@ import (
 func loseMetadata(t testing.TB, dir string) {
 	t.Helper()
 	removeGlob(t, dir, "zookeeper*")
-	removeGlob(t, dir, "*", repair.MetadataDir)
-	removeGlob(t, dir, "*", "*", repair.MetadataDir)
+	removeGlob(t, dir, "*", logdir.MetadataDir)
+	removeGlob(t, dir, "*", "*", logdir.MetadataDir)
 }
 
 func planMetadata(t testing.TB, copies, earlier string, controllers ...plan.Controller) *plan.Plan {

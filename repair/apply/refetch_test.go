@@ -11,14 +11,13 @@ import (
 	"testing"
 
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
 // refetchCase is a log directory that has shut down cleanly, with a plan that moves its only partition aside.
 func refetchCase(t *testing.T) *inPlaceCase {
 	c := &inPlaceCase{from: slim(t)}
-	must(t, os.RemoveAll(filepath.Join(c.from, repair.MetadataDir)))
+	must(t, os.RemoveAll(filepath.Join(c.from, logdir.MetadataDir)))
 	must(t, os.WriteFile(filepath.Join(c.from, cleanerFile), []byte("0\n1\ntx-orders 0 10\n"), 0o644))
 	must(t, os.WriteFile(filepath.Join(c.from, cleanMarker), []byte(`{"version":0,"brokerEpoch":7}`), 0o644))
 	c.plan = handPlan(t, c.from)

@@ -12,7 +12,6 @@ import (
 
 	"kafsck/format/checkpoint"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
@@ -103,9 +102,9 @@ func TestRaftMayWriteBesideARepair(t *testing.T) {
 	defer os.RemoveAll(filepath.Dir(root))
 	_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
 	must(t, err)
-	must(t, os.MkdirAll(filepath.Join(root, repair.MetadataDir), 0o755))
-	must(t, os.WriteFile(filepath.Join(root, repair.MetadataDir, "quorum-state"), []byte("{}"), 0o644))
-	must(t, os.WriteFile(filepath.Join(root, repair.MetadataDir, "00000000000000009999.log"), nil, 0o644))
+	must(t, os.MkdirAll(filepath.Join(root, logdir.MetadataDir), 0o755))
+	must(t, os.WriteFile(filepath.Join(root, logdir.MetadataDir, "quorum-state"), []byte("{}"), 0o644))
+	must(t, os.WriteFile(filepath.Join(root, logdir.MetadataDir, "00000000000000009999.log"), nil, 0o644))
 	_, err = Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
 	must(t, err)
 	_, err = undo(t.Context(), quick{}, root)

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
@@ -39,7 +38,7 @@ func (l *layout) touched(r *root) map[string]*plan.Action {
 			}
 		}
 	}
-	delete(dirs, repair.MetadataDir) // it is no partition
+	delete(dirs, logdir.MetadataDir) // it is no partition
 	return dirs
 }
 

@@ -16,7 +16,6 @@ import (
 	"kafsck/format/bundle"
 	"kafsck/internal/words"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
@@ -241,7 +240,7 @@ func (d *differences) rest(ctx context.Context) error {
 		switch {
 		case !e.IsDir() && bundle.IsPrestartFile(name): // the steps run prestart between the repair and the start
 			return nil
-		case outside, logdir.IsRepairFile(name), name == repair.MetadataDir && !isFolder:
+		case outside, logdir.IsRepairFile(name), name == logdir.MetadataDir && !isFolder:
 			if e.IsDir() {
 				return fs.SkipDir
 			}
@@ -297,7 +296,7 @@ func (d *differences) rest(ctx context.Context) error {
 // forgetMetadataLog stops watching a metadata log that the repair leaves as it is. Raft writes to it before the log
 // manager of a node refuses the marker folder.
 func (j *journal) forgetMetadataLog() {
-	inside := func(name string) bool { return strings.HasPrefix(name+"/", repair.MetadataDir+"/") }
+	inside := func(name string) bool { return strings.HasPrefix(name+"/", logdir.MetadataDir+"/") }
 	moved := slices.ContainsFunc(j.Moves, func(m move) bool { return inside(m.File) })
 	if moved || slices.ContainsFunc(j.Splices, func(s splicedSegment) bool { return inside(s.File) }) {
 		return

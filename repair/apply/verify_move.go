@@ -10,7 +10,7 @@ import (
 
 	"kafsck/format/checkpoint"
 	"kafsck/format/restorecall"
-	"kafsck/repair"
+	"kafsck/logdir"
 )
 
 // This file verifies what a run makes of the broker's place in the elections. It reads only the journals, the files that they
@@ -18,7 +18,7 @@ import (
 
 // verifyElections refuses a result in which an empty log can be elected cleanly, or a partition loses its next leader.
 func (x *run) verifyElections(list []*journal, moved []string) error {
-	moved = slices.DeleteFunc(slices.Clone(moved), func(name string) bool { return name == repair.MetadataDir })
+	moved = slices.DeleteFunc(slices.Clone(moved), func(name string) bool { return name == logdir.MetadataDir })
 	if x.opt.Cluster == nil {
 		return nil
 	}

@@ -8,7 +8,6 @@ import (
 
 	"kafsck/broker"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
@@ -52,15 +51,15 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 		if was != nil && was.Err != nil {
 			return was.Err
 		}
-		var cuts []repair.StartCut
+		var cuts []plan.StartCut
 		if was != nil {
-			cuts = repair.StartCuts(was.Loaded)
+			cuts = plan.StartCuts(was.Loaded)
 			if was.Loaded.Outcome == broker.OK && p.Loaded.Outcome != broker.OK {
 				return x.fail(name, "a broker would load this log before the repair, but not after it: %s", p.Loaded.Why)
 			}
 		}
 		loses := x.l.loses(where.root, where.dir)
-		for _, c := range repair.Beyond(x.startCuts(where.root, p), cuts) {
+		for _, c := range plan.Beyond(x.startCuts(where.root, p), cuts) {
 			if c.From < c.To && covers(loses, c.From, c.To) {
 				continue
 			}
@@ -75,9 +74,9 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 
 // startCuts returns what a start on the result removes from a log. That leaves out the segments of a log that ends below
 // its start, if the plan expects it to go on there. Their records were deleted before.
-func (x *run) startCuts(r *root, p *broker.StartedPartition) []repair.StartCut {
+func (x *run) startCuts(r *root, p *broker.StartedPartition) []plan.StartCut {
 	l := p.Loaded
-	cuts := repair.StartCuts(l)
+	cuts := plan.StartCuts(l)
 	if r.New || len(cuts) == 0 || l.LogStartOffset != l.LogEndOffset {
 		return cuts
 	}
@@ -90,11 +89,11 @@ func (x *run) startCuts(r *root, p *broker.StartedPartition) []repair.StartCut {
 	if line == 0 || line != l.LogStartOffset || line != expected {
 		return cuts
 	}
-	return slices.DeleteFunc(cuts, func(c repair.StartCut) bool { return c.To <= line })
+	return slices.DeleteFunc(cuts, func(c plan.StartCut) bool { return c.To <= line })
 }
 
 // cutSaid formats a cut, such as "truncate of 0.log at position 2301, 700 bytes, offsets 210–299".
-func cutSaid(c *repair.StartCut) string {
+func cutSaid(c *plan.StartCut) string {
 	s := fmt.Sprintf("%s of %s", c.Act, c.File)
 	if c.Position > 0 {
 		s += fmt.Sprintf(" at position %d", c.Position)

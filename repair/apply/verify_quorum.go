@@ -4,7 +4,7 @@ import (
 	"path"
 
 	"kafsck/incident"
-	"kafsck/repair"
+	"kafsck/logdir"
 	"kafsck/repair/plan"
 )
 
@@ -32,7 +32,7 @@ func (x *run) verifyRestored(r *root, want *plan.Quorum) error {
 	if len(inc.Errors) > 0 {
 		return inc.Errors[0]
 	}
-	where := path.Join(r.Name, repair.MetadataDir)
+	where := path.Join(r.Name, logdir.MetadataDir)
 	if len(inc.Clusters) != 1 || len(inc.Clusters[0].MetadataCopies) != 1 {
 		return x.fail(where, "there is no metadata log")
 	}

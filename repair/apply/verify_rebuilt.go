@@ -9,7 +9,6 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/plan"
 )
 
@@ -76,7 +75,7 @@ func (x *run) readRebuilt(r *root, c *logdir.Case) (*kraft.Log, error) {
 	if len(inc.Errors) > 0 {
 		return nil, inc.Errors[0]
 	}
-	where := path.Join(r.Name, repair.MetadataDir)
+	where := path.Join(r.Name, logdir.MetadataDir)
 	if len(inc.Clusters) != 1 || inc.Clusters[0].Metadata == nil {
 		return nil, x.fail(where, "there is no metadata log")
 	}

@@ -19,16 +19,12 @@ import (
 	"kafsck/segment"
 )
 
-var (
-	// ErrChanged says that an input has changed since the plan was made.
-	ErrChanged = errors.New("changed since it was read")
-	// ErrChanging says that an input was modified during planning, so there is no plan.
-	ErrChanging = errors.New("changed while it was read")
-)
+// ErrChanging says that an input was modified during planning, so there is no plan.
+var ErrChanging = errors.New("changed while it was read")
 
 // Changed reports whether an error means that an input was modified or removed, rather than a disk failure.
 func Changed(err error) bool {
-	if errors.Is(err, ErrChanged) || errors.Is(err, ErrChanging) {
+	if errors.Is(err, plan.ErrChanged) || errors.Is(err, ErrChanging) {
 		return true
 	}
 	// A .log that vanished, or is shorter than it was.
@@ -82,7 +78,7 @@ func hashInput(dir *logdir.Partition, f *logdir.File) (Input, []byte, error) {
 	return Input{Path: f.Path, Size: int64(len(b)), SHA256: hex.EncodeToString(sum[:]), ModTime: f.ModTime, Partition: dir, File: f}, bytes.Clone(b), nil
 }
 
-// Verify rereads the inputs. It returns ErrChanged if one differs or a segment was added or removed; any other
+// Verify rereads the inputs. It returns plan.ErrChanged if one differs or a segment was added or removed; any other
 // error is a failed read.
 func (p *EpochPlan) Verify() error {
 	var seen []*logdir.Partition
@@ -121,7 +117,7 @@ func verifySegments(p *logdir.Partition) error {
 	slices.Sort(was)
 	slices.Sort(is)
 	if !slices.Equal(was, is) {
-		return fmt.Errorf("%s: %w: segments were added or removed", p.Dir, ErrChanged)
+		return fmt.Errorf("%s: %w: segments were added or removed", p.Dir, plan.ErrChanged)
 	}
 	return nil
 }
@@ -131,7 +127,7 @@ func (in *Input) verify() error {
 	if in.File == nil {
 		switch _, err := in.Partition.LogDir.FS.Lstat(path.Join(in.Partition.Root, path.Base(in.Path))); {
 		case err == nil:
-			return fmt.Errorf("%s: %w: it did not exist", in.Path, ErrChanged)
+			return fmt.Errorf("%s: %w: it did not exist", in.Path, plan.ErrChanged)
 		case !errors.Is(err, fs.ErrNotExist):
 			return fmt.Errorf("%s: %w", in.Path, err)
 		}
@@ -140,19 +136,19 @@ func (in *Input) verify() error {
 	if in.SHA256 != "" {
 		now, _, err := hashInput(in.Partition, in.File)
 		if errors.Is(err, ErrChanging) {
-			return fmt.Errorf("%s: %w: it is gone", in.Path, ErrChanged)
+			return fmt.Errorf("%s: %w: it is gone", in.Path, plan.ErrChanged)
 		}
 		if err != nil {
 			return err
 		}
 		if now.SHA256 != in.SHA256 {
-			return fmt.Errorf("%s: %w", in.Path, ErrChanged)
+			return fmt.Errorf("%s: %w", in.Path, plan.ErrChanged)
 		}
 		return nil
 	}
 	h, err := in.File.Open()
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s: %w: it is gone", in.Path, ErrChanged)
+		return fmt.Errorf("%s: %w: it is gone", in.Path, plan.ErrChanged)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", in.Path, err)
@@ -163,7 +159,7 @@ func (in *Input) verify() error {
 		return fmt.Errorf("%s: %w", in.Path, err)
 	}
 	if info.Size() != in.Size || !info.ModTime().Equal(in.ModTime) {
-		return fmt.Errorf("%s: %w: it now has %d bytes, modified %s; before, it had %d bytes, modified %s", in.Path, ErrChanged, info.Size(), info.ModTime(), in.Size, in.ModTime)
+		return fmt.Errorf("%s: %w: it now has %d bytes, modified %s; before, it had %d bytes, modified %s", in.Path, plan.ErrChanged, info.Size(), info.ModTime(), in.Size, in.ModTime)
 	}
 	return nil
 }

@@ -1,12 +1,16 @@
 package plan
 
 import (
+	"errors"
 	"path"
 	"strings"
 
 	"kafsck/internal/rofs"
 	"kafsck/internal/spans"
 )
+
+// ErrChanged says that an input has changed since the plan was made.
+var ErrChanged = errors.New("changed since it was read")
 
 // NotHashed is the SHA-256 of an input that was not read in full.
 const NotHashed = "0000000000000000000000000000000000000000000000000000000000000000"

@@ -11,7 +11,6 @@ import (
 	"kafsck/internal/lists"
 	"kafsck/internal/wire"
 	"kafsck/logdir"
-	"kafsck/repair"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/repair/reinstate"
@@ -49,7 +48,7 @@ func (b *planner) planNodes() {
 		}
 		homes[root.Dir] = true
 		b.addAction(plan.Action{Root: root.Index, Edits: slices.Concat(b.metaEdit(root, c.ID), b.metadataEdits(root.Dir)),
-			Does: fmt.Sprintf("%s for controller %d, with the new metadata", repair.MetadataDir, c.ID),
+			Does: fmt.Sprintf("%s for controller %d, with the new metadata", logdir.MetadataDir, c.ID),
 			Why:  "no intact and current copy of the cluster metadata is among the inputs"})
 	}
 	for _, node := range b.Cluster.Brokers {
@@ -64,7 +63,7 @@ func (b *planner) planNodes() {
 			}
 			if d.Metadata != nil && len(reinstate.Remove(d.Metadata)) > 0 {
 				b.addAction(plan.Action{Root: root.Index, Edits: reinstate.Remove(d.Metadata),
-					Does: "the old " + repair.MetadataDir + " is removed", Why: "the broker must fetch the new metadata from the controllers"})
+					Does: "the old " + logdir.MetadataDir + " is removed", Why: "the broker must fetch the new metadata from the controllers"})
 			}
 		}
 	}
@@ -121,7 +120,7 @@ func (b *planner) metaEdit(root *assemble.Target, node int32) []plan.Edit {
 // metadataEdits returns the edits that replace the metadata log of a log directory.
 func (b *planner) metadataEdits(d *logdir.LogDir) []plan.Edit {
 	r := b.Rebuilt
-	file := func(name string) string { return path.Join(repair.MetadataDir, name) }
+	file := func(name string) string { return path.Join(logdir.MetadataDir, name) }
 	var voters []int32
 	for _, c := range r.Controllers {
 		voters = append(voters, c.ID)
@@ -132,8 +131,8 @@ func (b *planner) metadataEdits(d *logdir.LogDir) []plan.Edit {
 		{Op: plan.WriteMetadata, File: log},
 		{Op: plan.Rebuild, File: strings.TrimSuffix(log, ".log") + ".index", Logs: []string{log}, Interval: assemble.IndexInterval},
 		{Op: plan.Rebuild, File: strings.TrimSuffix(log, ".log") + ".timeindex", Logs: []string{log}, Interval: assemble.IndexInterval},
-		assemble.WriteEpochs(repair.MetadataDir, epoch.Cache{{Epoch: r.Epoch, StartOffset: r.Offset}}),
-		assemble.WriteTopicID(repair.MetadataDir, metadataTopicID),
+		assemble.WriteEpochs(logdir.MetadataDir, epoch.Cache{{Epoch: r.Epoch, StartOffset: r.Offset}}),
+		assemble.WriteTopicID(logdir.MetadataDir, metadataTopicID),
 		assemble.Write(file("quorum-state"), assemble.QuorumState(r.Epoch, voters, r.Dynamic())),
 	}
 	if d.Metadata != nil {

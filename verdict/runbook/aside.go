@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/steps"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
-	"kafsck/repair"
+	"kafsck/logdir"
 	"kafsck/verdict"
 	"kafsck/verdict/starts"
 )
@@ -142,7 +142,7 @@ func (r *runbook) offerRefetch(b model.BrokerRef) {
 
 // refetchMetadata adds the move of the node's damaged metadata files.
 func (r *runbook) refetchMetadata(b model.BrokerRef) {
-	if names := r.judgement().MovedMetadata(); len(names) > 0 && !r.hasMoved(repair.MetadataDir) {
+	if names := r.judgement().MovedMetadata(); len(names) > 0 && !r.hasMoved(logdir.MetadataDir) {
 		text := "Move " + words.Few(names, examples) + " aside. The node gets the metadata from the controllers again."
 		r.addMove(b, "move the damaged metadata aside", text, r.Metadata.OneDisk.Voting.LogDir, names, false)
 	}

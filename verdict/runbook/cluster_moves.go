@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/decision"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
+	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"
 	"kafsck/verdict"
@@ -33,7 +34,7 @@ func (x *InPlace) Refetches() (list []repair.Refetched) {
 		return !slices.ContainsFunc(list, func(log repair.Refetched) bool { return log.Partition == a.Partition })
 	})
 	if files := j.MovableMetadata(); len(files) > 0 && isOnlyWork {
-		metadata := repair.Refetched{LogDir: r.Metadata.OneDisk.Voting.LogDir, Partition: repair.MetadataDir, Files: files, Why: "the quorum has a leader without this node"}
+		metadata := repair.Refetched{LogDir: r.Metadata.OneDisk.Voting.LogDir, Partition: logdir.MetadataDir, Files: files, Why: "the quorum has a leader without this node"}
 		for _, o := range j.Obstacles.Of(decision.MetadataRefetch) {
 			metadata.Codes = append(metadata.Codes, o.Finding.Code)
 		}
@@ -66,7 +67,7 @@ func (x *InPlace) HasOnlyCopies() bool { return x.newRunbook().hasOnlyCopies() }
 
 // WhyNotMove returns the reason against the move of some logs that a newer answer shows, or nil.
 func (x *InPlace) WhyNotMove(newer *restorecall.Survey, logs []string) error {
-	partitions := lists.Without(logs, func(name string) bool { return name == repair.MetadataDir })
+	partitions := lists.Without(logs, func(name string) bool { return name == logdir.MetadataDir })
 	r := x.newRunbook()
 	j := r.judgement().With(newer)
 	if newer.IsUp(newer.Broker) {
