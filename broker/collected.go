@@ -14,14 +14,9 @@ import (
 // nothing to mend: the broker holds what the files say.
 var ErrRoutineStart = errors.New("the bundle has no start prediction for this directory, because it is intact")
 
-// LoadReplica is Load with the directory's lines in the checkpoint files. For a directory in a bundle it
-// returns what was predicted on the broker: outcome, offsets, epochs and actions.
-func LoadReplica(ctx context.Context, dir *logdir.Partition, v Version) (*Loaded, error) {
-	return LoadReplicaWithout(ctx, dir, v, nil)
-}
-
-// LoadReplicaWithout is LoadReplica after a quick read. It assumes that the unread ranges are intact, and skips them.
-func LoadReplicaWithout(ctx context.Context, dir *logdir.Partition, v Version, unread []logdir.UnreadRange) (*Loaded, error) {
+// LoadReplica is Load with the directory's lines in the checkpoint files. It assumes that the ranges which a quick read has
+// left unread are intact. For a directory in a bundle it returns what was predicted on the broker: outcome, offsets, epochs and actions.
+func LoadReplica(ctx context.Context, dir *logdir.Partition, v Version, unread []logdir.UnreadRange) (*Loaded, error) {
 	if dir.Collected != nil {
 		return collectedLoad(dir, v)
 	}
@@ -40,13 +35,8 @@ func replicaInput(dir *logdir.Partition, v Version) LoadInput {
 // loadChanges are the releases from which on LoadReplica may give another result.
 var loadChanges = []Version{{0, 8}, {2, 8}, {3, 0}, {3, 1}, {3, 2}, {4, 0}, {4, 1}}
 
-// CollectLoads predicts the load of a directory for every release, to be kept in a bundle.
-func CollectLoads(ctx context.Context, dir *logdir.Partition) (loads []bundle.Load, err error) {
-	return CollectLoadsWithout(ctx, dir, nil)
-}
-
-// CollectLoadsWithout is CollectLoads after a quick read: see LoadReplicaWithout.
-func CollectLoadsWithout(ctx context.Context, dir *logdir.Partition, unread []logdir.UnreadRange) (loads []bundle.Load, err error) {
+// CollectLoads predicts the load of a directory for every release, to be kept in a bundle. It skips the unread ranges, as LoadReplica does.
+func CollectLoads(ctx context.Context, dir *logdir.Partition, unread []logdir.UnreadRange) (loads []bundle.Load, err error) {
 	var previous bundle.Load
 	scanned := scannedOffsets{}
 	load := func(v Version) (*Loaded, error) {

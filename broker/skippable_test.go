@@ -58,7 +58,7 @@ func compareLoads(t *testing.T, p *logdir.Partition) int {
 	}
 	defer log.Release()
 	load := func(skip []logdir.UnreadRange) []bundle.Load {
-		loads, err := broker.CollectLoadsWithout(t.Context(), p, skip)
+		loads, err := broker.CollectLoads(t.Context(), p, skip)
 		if err != nil {
 			t.Fatalf("%s: %v", p.Dir, err)
 		}

@@ -13,7 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"kafsck/format/kraft"
 	"kafsck/incident"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
@@ -279,7 +278,7 @@ func TestReassignmentIsNoUncleanElection(t *testing.T) {
 				if c.Unclean || c.Leader != 1 {
 					t.Errorf("%+v", c)
 				}
-				phrases := history.Happened(&p.Changes[i-1], c, nil)
+				phrases := h.Happened(p, i)
 				for _, want := range []string{"broker 1 elected", "reassignment finished: replicas [1]"} {
 					if !strings.Contains(phrases, want) {
 						t.Errorf("%q does not say %q", phrases, want)
@@ -329,11 +328,7 @@ func TestChurn(t *testing.T) {
 	}
 	var phrases []string
 	for i := range p.Changes {
-		var prev *kraft.Change
-		if i > 0 {
-			prev = &p.Changes[i-1]
-		}
-		phrases = append(phrases, history.Happened(prev, &p.Changes[i], p.UncleanAt(i)))
+		phrases = append(phrases, h.Happened(p, i))
 	}
 	want := []string{
 		"created; broker 1 leads",

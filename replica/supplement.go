@@ -13,12 +13,6 @@ import (
 	"kafsck/replica/walk"
 )
 
-// SaveRange writes the detail of one range of offsets to a supplementary bundle. It reads only that range and the
-// batch before it.
-func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, progress Progress) (*bundle.Log, error) {
-	return c.NewSupplement(ctx, src, progress).saveSpan(Span{r.From, r.To}, []bundle.Range{r})
-}
-
 // Supplement writes the detail that an earlier bundle of a log lacks.
 type Supplement struct {
 	// Logs describe what was written, and Found has the leader epochs of its offsets.

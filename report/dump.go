@@ -8,17 +8,8 @@ import (
 	"kafsck/segment"
 )
 
-// NewDumpJSON returns a Dump that prints JSON Lines to out. If redact is true, it prints sizes and hashes in place of
-// keys, values and header values.
-func NewDumpJSON(out *JSON, redact bool) dumptext.Dump {
-	if redact {
-		return NewDumpJSONWithValues(out, dumptext.ValueRedacted)
-	}
-	return NewDumpJSONWithValues(out, dumptext.ValueAuto)
-}
-
-// NewDumpJSONWithValues is NewDumpJSON for any value format. See [JSON.Record].
-func NewDumpJSONWithValues(out *JSON, values dumptext.ValueFormat) dumptext.Dump {
+// NewDumpJSON returns a Dump that prints JSON Lines to out. [JSON.Record] explains the formats of values.
+func NewDumpJSON(out *JSON, values dumptext.ValueFormat) dumptext.Dump {
 	return &dumpJSON{out: out, values: values}
 }
 

@@ -34,7 +34,7 @@ func TestMalformedFiles(t *testing.T) {
 				says = dumptext.Consequences[kind][1]
 			}
 			var text, lines bytes.Buffer
-			for _, d := range []dumptext.Dump{dumptext.NewDumpText(&text, dumptext.DumpTextOptions{}), NewDumpJSON(NewJSON(&lines, "dump", ""), false)} {
+			for _, d := range []dumptext.Dump{dumptext.NewDumpText(&text, dumptext.DumpTextOptions{}), NewDumpJSON(NewJSON(&lines, "dump", ""), dumptext.ValueAuto)} {
 				d.File(&dumptext.DumpFile{Path: kind})
 				f(d)
 			}
@@ -54,7 +54,7 @@ func TestMalformedFiles(t *testing.T) {
 func TestDumpBroker(t *testing.T) {
 	for want, ref := range map[string]*model.BrokerRef{`"broker":null`: nil, `"broker":7`: {ID: 7, Known: true, Name: "7"}, `"broker":"disk-a"`: {Name: "disk-a"}} {
 		var out bytes.Buffer
-		d := NewDumpJSON(NewJSON(&out, "dump", ""), false)
+		d := NewDumpJSON(NewJSON(&out, "dump", ""), dumptext.ValueAuto)
 		d.File(&dumptext.DumpFile{Path: "x", Broker: ref})
 		d.CleanShutdown(&checkpoint.CleanShutdown{})
 		if !strings.Contains(out.String(), want) {

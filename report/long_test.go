@@ -18,7 +18,7 @@ func TestLongValues(t *testing.T) {
 		var out bytes.Buffer
 		j := NewJSON(&out, "dump", "")
 		out.Reset()
-		d := NewDumpJSON(j, false)
+		d := NewDumpJSON(j, dumptext.ValueAuto)
 		for range 2 { // what the first one left must not be in the second
 			out.Reset()
 			d.Record(&dumptext.DumpRecord{Frame: &segment.Frame{Kind: segment.Batch}, Record: &batch.Record{Key: x[0], Value: x[1], Headers: []batch.RecordHeader{{Key: "a", Value: x[2]}, {Key: "b", Value: x[1]}}}})

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/incident"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -95,20 +94,6 @@ type Case struct {
 type topicClass struct {
 	topic string
 	class Class
-}
-
-// Begin is Open for a caller that knows the findings which belong to no partition at once, and needs no Finish.
-func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Severity) *Case {
-	c := Open(InputsOf(inc), Question{FailOn: failOn})
-	c.AddFindings(findings)
-	return c
-}
-
-// Begin creates a Case that has no partitions yet. It counts the findings that belong to no partition.
-func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
-	c := Open(Inputs{Coverage: v}, Question{FailOn: failOn})
-	c.AddFindings(findings)
-	return c
 }
 
 // Add judges a partition and counts it.

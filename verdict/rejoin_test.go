@@ -17,7 +17,7 @@ func TestOnlyARunningFollowerTruncatesByItself(t *testing.T) {
 			t.Fatal(err)
 		}
 		inc := incident.Open(inputs, incident.Options{Compare: true})
-		c := verdict.Begin(inc, nil, finding.Warning)
+		c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 		diverges := false
 		for p := range inc.Partitions(t.Context()) {
 			c.Add(p)

@@ -137,11 +137,11 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 		}
 	}
 	if !routine && len(l.Errors) == 0 && (p.State == logdir.Live || p.State == logdir.Future) {
-		facts.Loads, err = broker.CollectLoadsWithout(x.ctx, p, skippable)
+		facts.Loads, err = broker.CollectLoads(x.ctx, p, skippable)
 		if err == nil && p.Epochs != nil && p.Epochs.Malformed != nil {
 			repaired := *p
 			repaired.Epochs = new(checkpoint.EpochFile)
-			facts.RepairedLoads, err = broker.CollectLoadsWithout(x.ctx, &repaired, skippable)
+			facts.RepairedLoads, err = broker.CollectLoads(x.ctx, &repaired, skippable)
 		}
 	}
 	return clean, err

@@ -92,7 +92,7 @@ func New(a *console.App, opt *Options) *Dumper {
 		d.out = d.values
 	case a.JSON && !a.Quiet:
 		d.unsearched.JSON = a.JSONWriter("dump")
-		d.out = report.NewDumpJSONWithValues(d.unsearched.JSON, dumptext.ValueFormat(opt.Values))
+		d.out = report.NewDumpJSON(d.unsearched.JSON, dumptext.ValueFormat(opt.Values))
 	default:
 		const fullRow = 120
 		isNarrow := !opt.Full && console.IsTerminal(a.RawOut) && words.Width() < fullRow

@@ -241,7 +241,7 @@ func neededIn(ctx context.Context, p *model.Partition) []finding.Finding {
 	isOfIndex := func(f finding.Finding) bool { return f.Severity > finding.Note && isIndex(f.At.File) }
 	indexMatters := mayUploadIndexes(p, live[0])
 	if !indexMatters && slices.ContainsFunc(p.Findings, isOfIndex) {
-		loaded, err := broker.LoadReplicaWithout(ctx, l.Partition, broker.Latest, l.Unread)
+		loaded, err := broker.LoadReplica(ctx, l.Partition, broker.Latest, l.Unread)
 		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
 	}
 	extent := p.ExtentOf(live[0])

@@ -1,7 +1,6 @@
 package internaltopic
 
 import (
-	"strconv"
 	"strings"
 
 	"kafsck/format/schema"
@@ -225,12 +224,4 @@ func (rec *Record) GroupEpoch() (e GroupEpoch, ok bool) {
 		e.Epoch = rec.value.Int32(field)
 	}
 	return e, true
-}
-
-// TypeName names a record type for people: OffsetCommit, or the number where it is unknown.
-func TypeName(t Topic, typ int16) string {
-	if kind := t.types()[typ]; kind != nil {
-		return kind.name
-	}
-	return "type " + strconv.Itoa(int(typ))
 }

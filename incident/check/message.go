@@ -1,7 +1,6 @@
 package check
 
 import (
-	"context"
 	"slices"
 	"strings"
 
@@ -23,16 +22,6 @@ type Message struct {
 // Messages returns the table. A text belongs to the first row that matches it.
 func Messages() []Message {
 	return slices.Concat(causeMessages, generalMessages, runningMessages, effectMessages, routineMessages, []Message{gaveUp, corruptSomewhere})
-}
-
-// LookupMessage finds the row for a pasted message, stack trace or log, or for a part of a typical wording.
-func LookupMessage(text string) (Message, bool) {
-	log, _ := serverlog.Read(context.Background(), "", strings.NewReader(text), serverlog.Options{Broker: -1}) // the lines before an error count
-	x := LastStart(log)
-	if x.Quote == "" || x.Message.Says == "" {
-		return Message{}, false
-	}
-	return x.Message, true
 }
 
 // minPart is the length below which a part of a message could be a part of any.

@@ -18,7 +18,7 @@ type Loader func() *broker.Loaded
 // latestLoader predicts a start of the newest release.
 func latestLoader(l *replica.Log) Loader {
 	return sync.OnceValue(func() *broker.Loaded {
-		loaded, _ := broker.LoadReplicaWithout(context.Background(), l.Partition, broker.Latest, l.Unread) // after an error, the findings are given without a prediction
+		loaded, _ := broker.LoadReplica(context.Background(), l.Partition, broker.Latest, l.Unread) // after an error, the findings are given without a prediction
 		return loaded
 	})
 }

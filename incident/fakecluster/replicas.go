@@ -58,7 +58,7 @@ func (m *moment) isAssigned(p *logdir.Partition) bool {
 
 // loaded ignores a failing load, because Kafka's exit would only end the test early.
 func (m *moment) loaded(p *logdir.Partition) *broker.Loaded {
-	loaded, err := broker.LoadReplica(m.c.t.Context(), p, m.release)
+	loaded, err := broker.LoadReplica(m.c.t.Context(), p, m.release, nil)
 	m.c.must(err)
 	if loaded.Outcome != broker.OK {
 		loaded = &broker.Loaded{}

@@ -12,12 +12,8 @@ import (
 	"kafsck/internal/words"
 )
 
-// Happened describes a change of a partition. prev is the state before it, nil for the first. u is its
+// describeChange describes a change of a partition. prev is the state before it, nil for the first. u is its
 // entry among the unclean elections, or nil.
-func Happened(prev, c *kraft.Change, u *UncleanElection) string {
-	return describeChange(prev, c, u, false)
-}
-
 func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) string {
 	var phrases words.Phrases
 	say := func(format string, args ...any) { phrases.Addf(format, args...) }

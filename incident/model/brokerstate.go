@@ -24,7 +24,7 @@ func AfterStart(ctx context.Context, c *Copy, v broker.Version) (s broker.State,
 
 // AfterStartOf is like AfterStart, but for a variant of the copy's directory with different leader epochs.
 func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.Version) (s broker.State, offline string, err error) {
-	loaded, err := broker.LoadReplicaWithout(ctx, dir, v, c.Log.Unread)
+	loaded, err := broker.LoadReplica(ctx, dir, v, c.Log.Unread)
 	if errors.Is(err, broker.ErrRoutineStart) {
 		s, offline = StateOf(c, v)
 		return s, offline, nil
@@ -43,7 +43,7 @@ func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.
 
 // LoadCopy predicts how a broker loads a partition directory, given its entries in the checkpoint files.
 func LoadCopy(ctx context.Context, c *Copy, v broker.Version) (*broker.Loaded, error) {
-	return broker.LoadReplicaWithout(ctx, c.Log.Partition, v, c.Log.Unread)
+	return broker.LoadReplica(ctx, c.Log.Partition, v, c.Log.Unread)
 }
 
 // StateOf returns the state of a replica as it is on disk. If a broker cannot load the replica, offline says why.

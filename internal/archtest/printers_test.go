@@ -59,7 +59,7 @@ func decisionsIn(t *tree, p *pkg, f *file) (bad []string) {
 func decides(info *types.Info, e ast.Expr) bool {
 	if s, ok := e.(*ast.SelectorExpr); ok {
 		if fn, ok := info.Uses[s.Sel].(*types.Func); ok && fn.Signature().Recv() == nil && fn.Pkg().Name() == "verdict" {
-			return slices.Contains([]string{"Open", "Begin", "Finish"}, fn.Name())
+			return slices.Contains([]string{"Open", "Finish"}, fn.Name())
 		}
 	}
 	return isNamed(info.TypeOf(e), "runbook", "State")

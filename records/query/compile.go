@@ -33,13 +33,9 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	return compile(expression, nil, kinds, false)
 }
 
-// CompileForBase64 is Compile for a user who sees keys and values in base64, so that a string may also be one of those.
-func CompileForBase64(expression string, kinds []*Kind) (*Condition, error) {
-	return compile(expression, nil, kinds, true)
-}
-
-// CompileWithKeys is Compile, or CompileForBase64, for the records that also have one of some keys. Each is compared as in
+// CompileWithKeys is Compile for the records that also have one of some keys. Each is compared as in
 // key == "…", but they do not count towards the size limits. The expression may be empty if there is a key.
+// base64 is for a user who sees keys and values in base64, so that a string may also be one of those.
 func CompileWithKeys(expression string, keys []string, kinds []*Kind, base64 bool) (*Condition, error) {
 	return compile(expression, keys, kinds, base64)
 }

@@ -27,7 +27,7 @@ type rewriter struct {
 	used     []string // the names in the expression, in the order of their first use
 	firstUse map[string]ast.Node
 
-	base64   bool                          // see CompileForBase64
+	base64   bool                          // see CompileWithKeys
 	patterns map[ast.Node]*pattern.Pattern // by the string after "matches"
 	searched map[string]bool               // see Condition.SearchesText
 	form     textForm                      // what key and value stand for

@@ -35,7 +35,7 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 			b.replaced[root.Live[d.Name]] = true
 		} else {
 			a = plan.Action{Root: root.Index, Partition: d.Name, Dir: d.Name, Edits: []plan.Edit{assemble.WriteTopicID(d.Name, t.id.String())}}
-			loaded, err := broker.LoadReplicaWithout(b.Ctx, dir, b.release, c.Log.Unread)
+			loaded, err := broker.LoadReplica(b.Ctx, dir, b.release, c.Log.Unread)
 			if l := c.Log; errors.Is(err, broker.ErrRoutineStart) {
 				loaded, err = &broker.Loaded{LogStartOffset: l.LogStartOffset, LogEndOffset: l.LogEndOffset, Epochs: l.Loaded}, nil
 			}

@@ -61,7 +61,8 @@ func TestTheClosingCheckWaitsForRecordsThatOnlyItAsksFor(t *testing.T) {
 
 func TestAFailedClosingCheckWaitsForAFollowersTruncation(t *testing.T) {
 	for awaitsTruncation, want := range map[bool]steps.Kind{true: steps.Copy, false: steps.Manual} {
-		c := verdict.Coverage{}.Begin([]finding.Finding{{Code: finding.BatchCRCMismatch, Severity: finding.Damage}}, finding.Warning)
+		c := verdict.Open(verdict.Inputs{}, verdict.Question{FailOn: finding.Warning})
+		c.AddFindings([]finding.Finding{{Code: finding.BatchCRCMismatch, Severity: finding.Damage}})
 		c.Closing = &verdict.Closing{Check: new(closing.Result)}
 		c.Restart.AwaitsTruncation = awaitsTruncation
 		r := newRunbook(State{Case: c, Commands: Commands{Again: OnPaths("f"), Out: filepath.Clean}})

@@ -22,7 +22,7 @@ func TestAnExportEndsTheRequestForEarlierSegments(t *testing.T) {
 		replica 2 e0:0..5 e1:5..30`, incident.Options{})
 	p := scenario.Partition(t, inc)
 	stepsAfter := func(exports ...verdict.Export) steps.List {
-		c := verdict.Begin(inc, nil, finding.Warning)
+		c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 		c.Add(p)
 		commands := runbook.Commands{Again: runbook.OnPaths("f")}
 		commands.Folder = &runbook.Folder{Path: "f", KeepLimit: -1}
@@ -56,7 +56,7 @@ func TestRecordsThatWereAddedAfterAnExportNeedAnother(t *testing.T) {
 		replica 1 e0:0..20 ; hw 20 ; epochs 0:0 ; clean
 		replica 2 e0:0..5 e1:5..30`, incident.Options{})
 	p := scenario.Partition(t, inc)
-	c := verdict.Begin(inc, nil, finding.Warning)
+	c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 	c.Add(p)
 	x := verdict.Export{File: "lost.jsonl", Records: verdict.Saved{}, NoCopy: verdict.Saved{}}
 	x.Records.Of(p.Name, p.TopicID).Add(0, 12, 20)

@@ -19,7 +19,7 @@ import (
 // stepsOf returns the kinds of the steps whose order decides whether records survive. Those that hold back or start
 // brokers also name them.
 func stepsOf(t *testing.T, inc *incident.Incident) (list []string) {
-	c := verdict.Begin(inc, nil, finding.Warning)
+	c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 	c.Add(scenario.Partition(t, inc))
 	again := func(verb string, extra ...string) string { return "kafsck " + verb + " " + strings.Join(extra, " ") }
 	for _, s := range runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: again})) {
@@ -124,7 +124,7 @@ func TestARepairIsPromisedOnlyIfAReplicaCanBeExtended(t *testing.T) {
 			replica 2 e0:0..5 e1:5..7 ; hw 9`,
 			"apply the plan only if it says so"},
 	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) string {
-		c := verdict.Begin(inc, nil, finding.Warning)
+		c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 		c.Add(scenario.Partition(t, inc))
 		list := runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in")}))
 		return list[slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Repair })].Title
@@ -137,7 +137,7 @@ func TestAnOpenIncidentIsNotClosedWhileABrokerIsDown(t *testing.T) {
 		stop 2 ; change isr=1
 		replica 1 e0:0..10
 		replica 2 e0:0..10 ; clean`, incident.Options{})
-	c := verdict.Begin(inc, nil, finding.Warning)
+	c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 	c.Add(scenario.Partition(t, inc))
 	c.Closing = new(verdict.Closing)
 	commands := runbook.Commands{Again: runbook.OnPaths("f")}
@@ -153,7 +153,7 @@ func TestADamagedBrokerThatHoldsItsLockIsStoppedBeforeItsRepair(t *testing.T) {
 		create 1,2
 		replica 1 e0:0..10
 		replica 2 e0:0..10 ; damage batch=4 field=crc`, incident.Options{})
-	c := verdict.Begin(inc, nil, finding.Warning)
+	c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 	c.Add(scenario.Partition(t, inc))
 	idle := nodes.Table{{Broker: verdict.BrokerRefs(2)[0], State: nodes.Running, Source: nodes.Lock}}
 	state := runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in"), Nodes: idle})
@@ -169,7 +169,7 @@ func TestTheGroupsAreCheckedIfNoRestoreWillDoIt(t *testing.T) {
 		{"The restore of the lost records checks them", elected + "replica 1 e0:0..10 ; hw 10 ; clean ; replica 2 e0:0..5 e1:5..7", false},
 		{"No disk has the lost records", elected + "start 1 ; change isr=1,2 \n replica 1 e0:0..5 e1:5..7 ; replica 2 e0:0..5 e1:5..7", true},
 	}.CheckIncident(t, incident.Options{}, func(t *testing.T, inc *incident.Incident) bool {
-		c := verdict.Begin(inc, nil, finding.Warning)
+		c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 		c.Add(scenario.Partition(t, inc))
 		c.Restart.Exposure.Add(&model.Partition{Topic: "__consumer_offsets"})
 		again := func(verb string, _ ...string) string { return "kafsck " + verb }
@@ -189,7 +189,7 @@ func TestABrokerThatAReassignmentHasAddedStartsAfterTheForcedElection(t *testing
 		broker 3 ; clean
 		replica 2 e0:0..10 ; clean ; --dead 1`
 	inc := scenario.Open(t, history, incident.Options{})
-	c := verdict.Begin(inc, nil, finding.Warning)
+	c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 	c.Add(scenario.Partition(t, inc))
 	c.Restart.Stopped = verdict.BrokerRefs(2, 3) // its other partitions would show that for broker 3
 	var got []string

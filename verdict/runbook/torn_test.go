@@ -31,7 +31,7 @@ func TestTornCopiesEndInADecision(t *testing.T) {
 		inc := scenario.Open(t, "create 1,2 ; replica 1 e0:0..10 ; replica 2 e0:0..10", incident.Options{})
 		p := scenario.Partition(t, inc)
 		p.Undetermined = []model.Undetermined{{Broker: p.Live()[0].Broker, From: 3, To: 4}}
-		c := verdict.Begin(inc, nil, finding.Warning)
+		c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 		c.Add(p)
 		commands := runbook.Commands{Again: runbook.OnPaths("f")}
 		commands.Folder = &runbook.Folder{Path: "f", KeepLimit: -1}
