@@ -16,8 +16,7 @@ import (
 func encodings(text string) map[string]string {
 	return map[string]string{
 		"gzip": gzipped(text), "bom": "\ufeff" + text, "blank-lines": "\n" + strings.ReplaceAll(text, "\n", "\r\n  \n"),
-		"cr":    strings.ReplaceAll(text, "\n", "\r"),
-		"utf16": inUTF16("\ufeff"+text, binary.LittleEndian), "utf16be-gzip": gzipped(inUTF16(text, binary.BigEndian)),
+		"utf16": inUTF16("\ufeff"+text, binary.LittleEndian), "utf16be-gzip": gzipped(inUTF16("\ufeff"+text, binary.BigEndian)),
 	}
 }
 
@@ -26,6 +25,9 @@ func (h *handover) testFileForms(t *testing.T, flag, name, text string) (clean f
 	clean = runForm(t, h.gone, flag, put(name, text)).loses(100)
 	for encoding, data := range encodings(text) {
 		runForm(t, h.gone, flag, put(encoding, data)).equals(clean)
+	}
+	for _, data := range []string{strings.ReplaceAll(text, "\n", "\r"), inUTF16(text, binary.LittleEndian), inUTF16(text, binary.BigEndian)} {
+		runForm(t, h.gone, flag, put("other-form", data)).says("other-form", "line 1 has", "as UTF-8, or as UTF-16 with a byte order mark")
 	}
 	cut := strings.LastIndexByte(text[:len(text)/3], '\n') + 1
 	a, b := put("side/"+name+".1", text[:cut]), put("side/"+name+".2", text[cut:])

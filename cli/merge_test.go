@@ -179,7 +179,7 @@ func TestMergeNamesBadShards(t *testing.T) {
 	runForm(t, "merge", saveShards(t, bad["one of 2 shards, not of 3"], good[0], good[1], good[2])).notRead("shard 2/2 is from a different run")
 
 	all := strings.Join(good, "")
-	for _, form := range []string{all, gzipped(all), strings.ReplaceAll(all, "\n", "\r\n"), inUTF16(all, binary.LittleEndian), strings.TrimSpace(all)} {
+	for _, form := range []string{all, gzipped(all), strings.ReplaceAll(all, "\n", "\r\n"), inUTF16("\ufeff"+all, binary.LittleEndian), strings.TrimSpace(all)} {
 		if got := pipeForm(t, form, "merge", "-").output; got != unsplit {
 			t.Errorf("merged %.20q:\n%s", form, got)
 		}

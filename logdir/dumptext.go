@@ -28,7 +28,7 @@ func dumpTextError(f *File) error {
 		return nil // whoever needs the file reports that
 	}
 	defer file.Close()
-	text, err := textfile.NewReader(io.NewSectionReader(file, 0, f.Size))
+	text, err := textfile.NewUncheckedReader(io.NewSectionReader(file, 0, f.Size))
 	if err != nil {
 		return nil
 	}

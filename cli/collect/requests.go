@@ -64,6 +64,8 @@ func ReadRequests(r io.Reader) (list []Request, err error) {
 		var kind struct{ Type string }
 		if err := lines.Decode(&raw); err == io.EOF {
 			break
+		} else if _, isOtherForm := errors.AsType[*textfile.FormError](err); isOtherForm {
+			return nil, err
 		} else if err != nil || json.Unmarshal(raw, &kind) != nil {
 			return nil, fmt.Errorf("object %d is not from kafsck --json", n)
 		}

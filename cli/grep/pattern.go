@@ -43,7 +43,8 @@ func readPatternFile(a *console.App, name string) ([]string, error) {
 		return nil, fmt.Errorf("-f %w", err)
 	}
 	var lines []string
-	for line := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r == '\n' || r == '\r' || r == '\ufeff' }) {
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimRight(line, "\r\n")
 		trimmed := strings.TrimSpace(line)
 		if strings.HasSuffix(line, `\ `) { // The space is quoted.
 			trimmed = strings.TrimLeft(line, " \t")

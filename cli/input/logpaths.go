@@ -126,7 +126,7 @@ func CheckPiped(log *serverlog.File) error {
 	switch {
 	case !IsPipe(log.Name):
 	case log.Binary:
-		return exit.Usagef("the pipe has neither a segment nor a server log").Hint("save it to a file, and give that as the PATH")
+		return exit.Usagef("the pipe has neither a segment nor a server log").Hint("save it to a file, and give that as the PATH; a log must be in UTF-8, or in UTF-16 with a byte order mark")
 	case log.Lines == 0 && log.Err == nil:
 		return exit.Usagef("the pipe is empty").Hint("include standard error, as in: docker logs kafka 2>&1 | kafsck -")
 	}
@@ -144,7 +144,7 @@ func Pasted(ctx context.Context, a *console.App, args []string) (beginning strin
 		if source, err = OpenSide(a, StdinName); err != nil {
 			return "", nil, err
 		}
-		if source, err = textfile.NewReader(source); err != nil {
+		if source, err = textfile.NewUncheckedReader(source); err != nil {
 			return "", nil, err
 		}
 	}

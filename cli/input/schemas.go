@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
+	"kafsck/format/textfile"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/records/registry"
@@ -97,6 +98,10 @@ func addSchemaFiles(a *console.App, r *registry.Registry, name string) error {
 	var ignored []string
 	for _, f := range files {
 		text, err := ReadText(a, f.name, maxSchemaFile)
+		if _, isOtherForm := errors.AsType[*textfile.FormError](err); isOtherForm && f.inFolder && !registry.IsSchemaName(f.name) {
+			ignored = append(ignored, f.name)
+			continue
+		}
 		if err != nil {
 			return err
 		}

@@ -100,7 +100,8 @@ func dropUnrelated(logs []*serverlog.File, files []sideFile) (kept []*serverlog.
 			return useful(other) && strings.HasPrefix(other.Name, strings.TrimSuffix(f.Name, base)+series+".log")
 		})
 		clutter := otherLog().MatchString(base) || quietPeriod || files[i].inFolder && (!anyLog().MatchString(base) || filepath.Ext(base) == ".properties")
-		if useful(f) || f.Garbled > 0 || f.Err != nil || !clutter {
+		isUnreadLog := f.Garbled > 0 || f.Err != nil && !f.Binary
+		if useful(f) || isUnreadLog || !clutter {
 			kept = append(kept, f)
 		}
 	}

@@ -36,7 +36,7 @@ func ReadNodes(r io.Reader) (nodes []Node, err error) {
 	lineOf := map[[2]string]int{}
 	lines := bufio.NewScanner(text)
 	for number := 1; lines.Scan(); number++ {
-		n, err := parseNode(strings.TrimPrefix(lines.Text(), textfile.BOM))
+		n, err := parseNode(lines.Text())
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, err)
 		}

@@ -20,7 +20,7 @@ func TestReadNodes(t *testing.T) {
 		"a /1,/2":                                               "a comma where a space belongs",
 		"a '/1":                                                 "not closed",
 		"a /1\n\na /1":                                          "line 3: /1 of a is in line 1",
-		"a /\x00":                                               "invisible",
+		"a /\x01":                                               "invisible",
 		"a /\xe9":                                               "not UTF-8",
 		"'' /1":                                                 "empty",
 		"# nothing":                                             "no node",

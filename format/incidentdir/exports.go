@@ -52,7 +52,7 @@ func isLostExport(path string) bool {
 		if _, err := file.ReadAt(end, at); err != nil {
 			return false
 		}
-		for text := range bytes.Lines(bytes.TrimPrefix(end, []byte("\ufeff"))) {
+		for text := range bytes.Lines(end) {
 			var line struct {
 				Type               string
 				Redacted, Unproved bool

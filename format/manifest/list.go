@@ -68,7 +68,7 @@ func Parse(r io.Reader) ([]Entry, error) {
 	number := 0
 	for s.Scan() {
 		number++
-		line := strings.TrimLeft(strings.TrimPrefix(s.Text(), textfile.BOM), " \t\r")
+		line := strings.TrimLeft(s.Text(), " \t\r")
 		rest, other := strings.CutPrefix(line, otherPrefix)
 		if line == "" || line[0] == '#' && !other {
 			continue

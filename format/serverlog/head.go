@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/format/textfile"
 	"kafsck/internal/lazy"
 )
 
@@ -30,7 +29,7 @@ var levels = [][]byte{[]byte("TRACE"), []byte("DEBUG"), []byte("INFO"), []byte("
 // parseHead takes a line apart. ok is false for what is no beginning of a message:
 // stack traces, continuation lines, other programs' output.
 func parseHead(b []byte, zone *time.Location) (h head, ok bool) {
-	b = plainText(bytes.TrimPrefix(b, []byte(textfile.BOM)))
+	b = plainText(b)
 	if len(b) > 0 && b[0] == '{' {
 		return parseJSON(b, zone)
 	}

@@ -32,7 +32,7 @@ type lines struct {
 }
 
 func newLines(r io.Reader) (*lines, error) {
-	text, err := textfile.NewReader(r)
+	text, err := textfile.NewUncheckedReader(r)
 	if err != nil {
 		return nil, err
 	}

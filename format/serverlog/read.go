@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/format/textfile"
 	"kafsck/internal/lists"
 )
 
@@ -116,7 +117,13 @@ func readKeeping(ctx context.Context, name string, r io.Reader, opt Options, kee
 			return f, fmt.Errorf("%s %w", name, f.Err)
 		}
 		f.Lines = n
-		f.Binary = f.Binary || n == 1 && bytes.IndexByte(l.bytes, 0) >= 0
+		if n == 1 {
+			f.Binary = bytes.IndexByte(l.bytes, 0) >= 0
+			// A rotation that truncates the file leaves zeros before its first line.
+			if f.Err = textfile.Check(bytes.TrimLeft(l.bytes, "\x00")); f.Err != nil {
+				return f, fmt.Errorf("%s: %w", name, f.Err)
+			}
+		}
 		if n%4096 == 0 && ctx.Err() != nil {
 			return f, ctx.Err()
 		}

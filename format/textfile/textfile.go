@@ -1,60 +1,47 @@
-// Package textfile reads text files in the forms in which users supply them: compressed, with a
-// byte order mark, or in UTF-16, which a redirection in Windows PowerShell writes.
+// Package textfile reads text files in the forms in which users supply them: compressed or not, in UTF-8 with or without
+// a byte order mark, or in UTF-16 with one, which a redirection in Windows PowerShell writes. Lines end in LF or CRLF.
 package textfile
 
 import (
 	"bufio"
-	"bytes"
 	"io"
 
+	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"kafsck/format/archive"
 )
 
-// BOM is the byte order mark in UTF-8. Files that were joined with cat have it on inner lines too.
-const BOM = "\xef\xbb\xbf"
+// NewReader returns the text of r in UTF-8, without a byte order mark. For a file of another form, it or a later read
+// returns a *FormError.
+func NewReader(r io.Reader) (io.Reader, error) { return checked(decode(r, transform.Nop)) }
 
-// NewReader returns the text of r in UTF-8, without a byte order mark. Bytes of other
-// encodings pass through unchanged.
-func NewReader(r io.Reader) (io.Reader, error) {
+// NewLatin1Reader is NewReader for a file that Java reads as ISO 8859-1, unless a byte order mark says otherwise.
+func NewLatin1Reader(r io.Reader) (io.Reader, error) {
+	return checked(decode(r, charmap.ISO8859_1.NewDecoder()))
+}
+
+// NewUncheckedReader is NewReader for a log, in which a crash or a rotation leaves zero bytes. The caller must give its
+// first line to Check.
+func NewUncheckedReader(r io.Reader) (io.Reader, error) { return decode(r, transform.Nop) }
+
+func decode(r io.Reader, unmarked transform.Transformer) (io.Reader, error) {
 	content, _, err := archive.Decompress(r)
 	if err != nil {
 		return nil, err
 	}
-	in := bufio.NewReader(content)
-	head, err := in.Peek(4)
-	if err != nil && err != io.EOF {
-		return nil, err
-	}
-	// Without a byte order mark, recognise UTF-16 by the zero bytes in the first two characters.
-	zeroAt := func(i int) bool {
-		return len(head) == 4 && head[i] == 0 && head[i+2] == 0 && head[1-i] != 0 && head[3-i] != 0
-	}
-	switch {
-	case bytes.HasPrefix(head, []byte(BOM)):
-		_, err := in.Discard(len(BOM))
-		return in, err
-	case bytes.HasPrefix(head, []byte{0xff, 0xfe}) || zeroAt(1):
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(in), nil
-	case bytes.HasPrefix(head, []byte{0xfe, 0xff}) || zeroAt(0):
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(in), nil
-	}
-	if start, _ := in.Peek(in.Buffered()); bytes.Count(start, []byte("\r")) > 1 && !bytes.Contains(start, []byte("\n")) {
-		return crLines{in}, nil
-	}
-	return in, nil
+	return transform.NewReader(content, unicode.BOMOverride(unmarked)), nil
 }
 
-// crLines reads a file whose lines end in a carriage return alone.
-type crLines struct{ r io.Reader }
-
-func (c crLines) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	for i, b := range p[:n] {
-		if b == '\r' {
-			p[i] = '\n'
-		}
+// checked reads the first line at once, so that no caller takes a file of another form for a file of another kind.
+func checked(text io.Reader, err error) (io.Reader, error) {
+	if err != nil {
+		return nil, err
 	}
-	return n, err
+	in := bufio.NewReader(transform.NewReader(text, &checker{}))
+	if _, err := in.Peek(1); err != nil && err != io.EOF {
+		return nil, err
+	}
+	return in, nil
 }

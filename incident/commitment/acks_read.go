@@ -39,7 +39,7 @@ func ReadAcks(r io.Reader, name string, complete bool) (*AckLog, error) {
 	in := bufio.NewScanner(text)
 	in.Buffer(make([]byte, 64<<10), maxAckLine)
 	for number := 1; in.Scan(); number++ {
-		line := bytes.TrimSpace(bytes.TrimPrefix(in.Bytes(), []byte(textfile.BOM)))
+		line := bytes.TrimSpace(in.Bytes())
 		if len(line) == 0 {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"path"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -44,6 +45,11 @@ func (r *Registry) AddFile(name string, text []byte) error {
 		r.add(s)
 	}
 	return nil
+}
+
+// IsSchemaName reports whether a file's extension is that of a schema, or of saved responses.
+func IsSchemaName(name string) bool {
+	return slices.Contains([]string{".avsc", ".proto", ".json"}, strings.ToLower(path.Ext(name)))
 }
 
 func idInName(name string) *int32 {

@@ -9,7 +9,6 @@ import (
 	"io"
 
 	"kafsck/broker/groupreset"
-	"kafsck/format/textfile"
 	"kafsck/records/export"
 	"kafsck/records/receipt"
 )
@@ -33,7 +32,7 @@ func (e *Export) readLines(text io.Reader, needSummary bool) error {
 	var record export.Record
 	begun, ended := false, false
 	for n := 1; lines.Scan(); n++ {
-		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte(textfile.BOM)))
+		line := bytes.TrimSpace(lines.Bytes())
 		if len(line) == 0 {
 			continue
 		}
