@@ -2,6 +2,7 @@
 package properties
 
 import (
+	"bytes"
 	"errors"
 	"strconv"
 	"unicode/utf16"
@@ -22,7 +23,20 @@ type Property struct {
 // whose first character is # or ! are skipped; an odd number of backslashes at
 // the end of a line joins the next one without its leading white space; the key
 // ends at the first unescaped =, : or white space.
-func Parse(b []byte) []Property {
+func Parse(b []byte) []Property { return parse(b, latin1) }
+
+// ParseUTF8 is Parse for text that has been decoded, as Properties.load(Reader) gets it.
+func ParseUTF8(b []byte) []Property { return parse(b, bytes.Runes) }
+
+func latin1(b []byte) []rune {
+	text := make([]rune, len(b))
+	for i, c := range b {
+		text[i] = rune(c)
+	}
+	return text
+}
+
+func parse(b []byte, decode func([]byte) []rune) []Property {
 	var out []Property
 	r := propertyLines{b: b, natural: 1}
 	for {
@@ -32,9 +46,9 @@ func Parse(b []byte) []Property {
 		}
 		p := Property{Line: line, Text: text}
 		key, value := splitProperty(text)
-		p.Key, p.Err = unescape(key)
+		p.Key, p.Err = unescape(decode(key))
 		if p.Err == nil {
-			p.Value, p.Err = unescape(value)
+			p.Value, p.Err = unescape(decode(value))
 		}
 		out = append(out, p)
 	}
@@ -136,13 +150,13 @@ func splitProperty(text []byte) (key, value []byte) {
 
 // unescape resolves \uXXXX, \t, \n, \r, \f; a backslash before anything else
 // vanishes (Properties.loadConvert). The result is UTF-8.
-func unescape(b []byte) (string, error) {
+func unescape(b []rune) (string, error) {
 	var out []uint16
 	for i := 0; i < len(b); i++ {
 		c := b[i]
 		if c != '\\' || i+1 >= len(b) {
 			if c != '\\' {
-				out = append(out, uint16(c))
+				out = utf16.AppendRune(out, c)
 			}
 			continue
 		}
@@ -167,7 +181,7 @@ func unescape(b []byte) (string, error) {
 		case 'f':
 			out = append(out, '\f')
 		default:
-			out = append(out, uint16(c))
+			out = utf16.AppendRune(out, c)
 		}
 	}
 	return string(utf16.Decode(out)), nil

@@ -59,7 +59,6 @@ var product = rules{
 		"github.com/fxamacker/cbor/v2":               {"cli/shard"},
 		"github.com/twmb/franz-go":                   {"cmd/kafsck-restore/restore", "cmd/kafsck-restore/cluster", "cmd/kafsck-restore/clientconfig"},
 		"github.com/jcmturner/gokrb5/v8":             {"cmd/kafsck-restore/clientconfig"},
-		"github.com/magiconair/properties":           {"cmd/kafsck-restore/clientconfig"},
 		"github.com/pavlo-v-chernykh/keystore-go/v4": {"cmd/kafsck-restore/clientconfig"},
 		"github.com/youmark/pkcs8":                   {"cmd/kafsck-restore/clientconfig"},
 		"software.sslmate.com/src/go-pkcs12":         {"cmd/kafsck-restore/clientconfig"},

@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -16,9 +17,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/magiconair/properties"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"kafsck/format/properties"
 	"kafsck/format/textfile"
 )
 
@@ -48,7 +49,7 @@ func Load(path string) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := parse(data, properties.ISO_8859_1)
+	s, err := parse(data, textfile.NewLatin1Reader)
 	if err != nil {
 		return nil, err
 	}
@@ -114,8 +115,9 @@ func readFile(path string) ([]byte, error) {
 	return data, err
 }
 
-func parse(data []byte, encoding properties.Encoding) (settings, error) {
-	text, err := textfile.NewReader(bytes.NewReader(data))
+// parse reads properties in the encoding of a reader from package textfile.
+func parse(data []byte, newReader func(io.Reader) (io.Reader, error)) (settings, error) {
+	text, err := newReader(bytes.NewReader(data))
 	if err != nil {
 		return nil, err
 	}
@@ -123,20 +125,12 @@ func parse(data []byte, encoding properties.Encoding) (settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A byte order mark overrides the encoding in which Kafka would read the file.
-	loader := properties.Loader{Encoding: encoding, DisableExpansion: true}
-	if !bytes.Equal(decoded, data) {
-		loader.Encoding = properties.UTF8
-	}
-	// The library does not continue a line that ends in a backslash and CR LF.
-	decoded = bytes.ReplaceAll(bytes.ReplaceAll(decoded, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
-	p, err := loader.LoadBytes(append(decoded, '\n'))
-	if err != nil { // the error text may quote the file
-		return nil, errors.New(`it is not a Java properties file; look for a \u that is not followed by four hexadecimal digits`)
-	}
 	s := settings{}
-	for name, value := range p.Map() {
-		s[name] = strings.TrimSpace(value)
+	for _, p := range properties.ParseUTF8(decoded) {
+		if p.Err != nil {
+			return nil, fmt.Errorf(`it is not a Java properties file: line %d has a \u that is not followed by four hexadecimal digits`, p.Line)
+		}
+		s[p.Key] = strings.TrimSpace(p.Value)
 	}
 	return s, nil
 }

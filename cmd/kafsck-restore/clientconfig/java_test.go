@@ -19,10 +19,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/magiconair/properties"
+	"kafsck/format/textfile"
 )
 
-func parsed(text string) settings { return must(parse([]byte(text), properties.ISO_8859_1)) }
+func parsed(text string) settings { return must(parse([]byte(text), textfile.NewLatin1Reader)) }
 
 func TestWhatCannotMatterIsIgnored(t *testing.T) {
 	c, err := Load(write(t, []byte("security.protocol=SSL\nsession.timeout.ms=45000\ngroup.id=\nacks=1\nbasic.auth.user.info=${vault:a:b}\n"+

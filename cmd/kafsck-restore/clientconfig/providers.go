@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/magiconair/properties"
+	"kafsck/format/textfile"
 )
 
 const providersKey = "config.providers"
@@ -63,7 +63,7 @@ func (s settings) provide(prefix, path, key string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		values, err := parse(data, properties.UTF8)
+		values, err := parse(data, textfile.NewReader)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", path, err)
 		}
