@@ -74,6 +74,7 @@ var product = rules{
 		"google.golang.org/protobuf":                 {"records/registry"},
 		"google.golang.org/genproto":                 {"records/registry"},
 		"github.com/zeebo/xxh3":                      {"cmd/kafsck-restore/restore", "cmd/kafsck-restore/match", "diff", "replica", "format/bundle"},
+		"golang.org/x/sync":                          {"internal/overlap"},
 		"golang.org/x/text":                          {"format/textfile"},
 		"golang.org/x/term":                          {"cmd/kafsck-restore/command", "cli/console", "tui"},
 		"golang.org/x/sys":                           {"cli", "logdir", "records/literal", "records/search", "repair/apply", "internal/rofs", "internal/outfile"},

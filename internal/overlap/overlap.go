@@ -9,6 +9,8 @@ import (
 	"context"
 	"iter"
 	"sync"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // Map yields work(0) to work(n-1) in order, with at most limit calls running at once.
@@ -24,10 +26,11 @@ func Map[T any](n, limit int, work func(i int) T) iter.Seq[T] {
 // in work is raised again, as a *Panic, in the goroutine that iterates.
 func Weighted[T any](ctx context.Context, n, capacity int, weight func(i int) int, work func(i int) T) iter.Seq[T] {
 	type task struct {
-		index, weight int
-		result        T
-		panicked      *Panic
-		done          chan struct{}
+		index    int
+		weight   int64
+		result   T
+		panicked *Panic
+		done     chan struct{}
 	}
 	capacity = max(capacity, 1)
 	return func(yield func(T) bool) {
@@ -36,14 +39,15 @@ func Weighted[T any](ctx context.Context, n, capacity int, weight func(i int) in
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 
-		running, undelivered := make(semaphore, capacity), make(semaphore, 2*capacity)
+		running := semaphore.NewWeighted(int64(capacity))
+		undelivered := semaphore.NewWeighted(2 * int64(capacity))
 		toWorkers, inOrder := make(chan *task, capacity), make(chan *task, 2*capacity)
 		wg.Go(func() {
 			defer close(toWorkers)
 			defer close(inOrder)
 			for i := range n {
-				t := &task{index: i, weight: min(max(weight(i), 1), capacity), done: make(chan struct{})}
-				if !undelivered.acquire(ctx, t.weight) || !running.acquire(ctx, t.weight) {
+				t := &task{index: i, weight: int64(min(max(weight(i), 1), capacity)), done: make(chan struct{})}
+				if undelivered.Acquire(ctx, t.weight) != nil || running.Acquire(ctx, t.weight) != nil {
 					return
 				}
 				// Neither send blocks: the semaphores admit no more tasks than the channels hold.
@@ -57,7 +61,7 @@ func Weighted[T any](ctx context.Context, n, capacity int, weight func(i int) in
 					if ctx.Err() == nil {
 						t.panicked = Guard(func() { t.result = work(t.index) })
 					}
-					running.release(t.weight)
+					running.Release(t.weight)
 					close(t.done)
 				}
 			})
@@ -70,28 +74,7 @@ func Weighted[T any](ctx context.Context, n, capacity int, weight func(i int) in
 			if ctx.Err() != nil || !yield(t.result) {
 				return
 			}
-			undelivered.release(t.weight)
+			undelivered.Release(t.weight)
 		}
-	}
-}
-
-// semaphore holds one element for each unit that is in use. Only one goroutine may acquire units;
-// two could each take a part of what they need and then wait for each other.
-type semaphore chan struct{}
-
-func (s semaphore) acquire(ctx context.Context, units int) bool {
-	for range units {
-		select {
-		case s <- struct{}{}:
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return true
-}
-
-func (s semaphore) release(units int) {
-	for range units {
-		<-s
 	}
 }
