@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"kafsck/internal/lazy"
 )
 
@@ -68,7 +70,7 @@ func plainText(b []byte) []byte {
 	if bytes.IndexByte(b, 0x1b) < 0 {
 		return b
 	}
-	return colour().ReplaceAll(b, nil)
+	return []byte(ansi.Strip(string(b)))
 }
 
 // setMessage skips what layouts put between level and message, and splits off
@@ -138,11 +140,8 @@ func isContext(s string) bool {
 	return false
 }
 
-var (
-	colour = lazy.Regexp(`\x1b\[[\d;]*m`)
-	// location matches "UnifiedLog:66 - " (Strimzi) and "kafka.log.Log info - " (Confluent).
-	location = lazy.Regexp(`^(?:[\w.$]+(?::[\d?]*)?|\w+\.[\w.$]+ [\w$<>]+) +- `)
-)
+// location matches "UnifiedLog:66 - " (Strimzi) and "kafka.log.Log info - " (Confluent).
+var location = lazy.Regexp(`^(?:[\w.$]+(?::[\d?]*)?|\w+\.[\w.$]+ [\w$<>]+) +- `)
 
 // cutLogger removes a logger's name from the start of s, with its line number or method.
 func cutLogger(s string) (rest string, found bool) {

@@ -66,7 +66,7 @@ var product = rules{
 		"github.com/spf13/cobra":                     {"cli"},
 		"github.com/spf13/pflag":                     {"cmd/kafsck-restore/command", "cli"},
 		"github.com/dustin/go-humanize":              {"format/archive", "internal/parse", "incident", "replica", "report/restart", "internal/words"},
-		"github.com/charmbracelet":                   {"internal/visible", "tui"},
+		"github.com/charmbracelet":                   {"internal/visible", "format/serverlog", "tui"},
 		"github.com/expr-lang/expr":                  {"records/query"},
 		"github.com/parquet-go/parquet-go":           {"records/export"},
 		"github.com/mikelolasagasti/xz":              {"format/archive"},
