@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"kafsck/internal/steps"
-	"kafsck/report/jsonline"
+	"kafsck/records/recordjson"
 )
 
 // Schema is the version of the JSON Lines format. Within one version, fields are only ever added.
@@ -51,7 +51,8 @@ func (j *JSON) Line(v any) {
 	if err := j.enc.Encode(v); err != nil {
 		panic(fmt.Sprintf("report: encoding %T: %v", v, err))
 	}
-	line := jsonline.Visible(addTextTwins(j.buf.Bytes()))
+	object := bytes.TrimSuffix(addTextTwins(j.buf.Bytes()), []byte("\n"))
+	line := append(recordjson.Printable(object), '\n')
 	if len(j.long.list) > 0 {
 		j.long.write(line, j.write)
 		return

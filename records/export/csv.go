@@ -84,7 +84,7 @@ func (c *CSV) readable(b []byte, decoded *registry.Value) (text, format string) 
 	case c.options.Redact:
 		return hashOf(b), "sha256"
 	case decoded != nil && !decoded.Failed() && decoded.Window == nil: // The decoded key would lack its window.
-		return string(recordjson.AppendPrintable(nil, string(decoded.JSON()))), "decoded"
+		return string(recordjson.Printable(decoded.JSON())), "decoded"
 	case isPlainText(b):
 		return string(b), "text"
 	}

@@ -134,11 +134,11 @@ func appendDecoded(b []byte, name, decodedName string, v *registry.Value) []byte
 		return b
 	}
 	schema, _ := json.Marshal(v) // Numbers and strings always encode.
-	b = AppendPrintable(appendName(b, name, "Schema"), string(schema))
+	b = append(appendName(b, name, "Schema"), Printable(schema)...)
 	if v.Failed() {
 		return b
 	}
-	return AppendPrintable(appendName(b, decodedName, ""), string(v.JSON()))
+	return append(appendName(b, decodedName, ""), Printable(v.JSON())...)
 }
 
 // appendName appends a comma and the name of a member.

@@ -2,6 +2,7 @@ package recordjson
 
 import (
 	"encoding/base64"
+	"slices"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -69,11 +70,16 @@ func appendEscape(b []byte, r rune) []byte {
 	return append(b, '\\', 'u', digits[r>>12&15], digits[r>>8&15], digits[r>>4&15], digits[r&15])
 }
 
-// AppendPrintable appends JSON with every character that is not printable written as an escape.
-func AppendPrintable(b []byte, document string) []byte {
-	for _, r := range document {
+// Printable returns compact JSON with the characters that a terminal might interpret or hide written as escapes. Those
+// can occur only inside a string, where an escape is equivalent.
+func Printable(document []byte) []byte {
+	if !slices.ContainsFunc(document, func(c byte) bool { return c < ' ' || c > '~' }) {
+		return document
+	}
+	b := make([]byte, 0, len(document)+16)
+	for _, r := range string(document) {
 		if strconv.IsPrint(r) {
-			b = append(b, string(r)...)
+			b = utf8.AppendRune(b, r)
 		} else {
 			b = appendEscape(b, r)
 		}

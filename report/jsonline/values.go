@@ -2,10 +2,7 @@ package jsonline
 
 import (
 	"fmt"
-	"slices"
-	"strconv"
 	"time"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"kafsck/epoch"
@@ -42,29 +39,6 @@ func RawBytes(s string) []byte {
 
 // Hex32 formats a CRC.
 func Hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
-
-// Visible escapes the characters that a terminal might interpret or hide. In JSON a byte above 0x7e can occur
-// only inside a string, where a \u escape is equivalent.
-func Visible(line []byte) []byte {
-	if !slices.ContainsFunc(line, func(c byte) bool { return c > 0x7e }) {
-		return line
-	}
-	out := make([]byte, 0, len(line)+16)
-	for i := 0; i < len(line); {
-		r, size := utf8.DecodeRune(line[i:])
-		switch {
-		case r == '\n' || strconv.IsPrint(r):
-			out = append(out, line[i:i+size]...)
-		case r < 0x10000:
-			out = fmt.Appendf(out, `\u%04x`, r)
-		default:
-			hi, lo := utf16.EncodeRune(r)
-			out = fmt.Appendf(out, `\u%04x\u%04x`, hi, lo)
-		}
-		i += size
-	}
-	return out
-}
 
 // AtLeast0 returns nil, which JSON shows as null, for a negative number. Negative numbers stand for
 // unknown values.

@@ -10,7 +10,7 @@ import (
 	"iter"
 
 	"kafsck/internal/visible"
-	"kafsck/report/jsonline"
+	"kafsck/records/recordjson"
 )
 
 // Saver returns a function that writes the rows in order; a nil order means all.
@@ -32,7 +32,7 @@ func (r *Rows) Write(w io.Writer, format string, selected iter.Seq[int]) error {
 	writeRow := func(row int) error {
 		data, err := json.Marshal(r.object(row))
 		if err == nil {
-			_, err = fmt.Fprintf(out, "%s\n", jsonline.Visible(data))
+			_, err = fmt.Fprintf(out, "%s\n", recordjson.Printable(data))
 		}
 		return err
 	}
@@ -61,7 +61,7 @@ func JSONLine(v any) string {
 	if err != nil {
 		return visible.Escape(err.Error())
 	}
-	return string(jsonline.Visible(data))
+	return string(recordjson.Printable(data))
 }
 
 // Extended adds the browser's own fields to a line of --json output. Where both the line and fields have a list, the
