@@ -3,9 +3,12 @@ package incidentdir
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
+
+	"kafsck/format/textfile"
 )
 
 // Exports returns the exports that have to be restored, those of one kind oldest first. An export of lost records counts
@@ -47,9 +50,14 @@ func isLostExport(path string) bool {
 	}
 	defer file.Close()
 	types := map[string]bool{}
-	end := make([]byte, min(info.Size(), exportEndBytes))
-	for _, at := range []int64{0, info.Size() - int64(len(end))} {
-		if _, err := file.ReadAt(end, at); err != nil {
+	size := min(info.Size(), exportEndBytes)
+	for _, at := range []int64{0, info.Size() - size} {
+		part, err := textfile.NewUncheckedReader(io.NewSectionReader(file, at, size))
+		if err != nil {
+			return false
+		}
+		end, err := io.ReadAll(io.LimitReader(part, exportEndBytes))
+		if err != nil {
 			return false
 		}
 		for text := range bytes.Lines(end) {

@@ -22,8 +22,8 @@ func NewLatin1Reader(r io.Reader) (io.Reader, error) {
 	return checked(decode(r, charmap.ISO8859_1.NewDecoder()))
 }
 
-// NewUncheckedReader is NewReader for a log, in which a crash or a rotation leaves zero bytes. The caller must give its
-// first line to Check.
+// NewUncheckedReader is NewReader without the refusal of other forms. It suits a look at the kind of a file, and a log,
+// in which a crash or a rotation leaves zero bytes.
 func NewUncheckedReader(r io.Reader) (io.Reader, error) { return decode(r, transform.Nop) }
 
 func decode(r io.Reader, unmarked transform.Transformer) (io.Reader, error) {
