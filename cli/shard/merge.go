@@ -15,7 +15,6 @@ import (
 	"kafsck/repair/plan"
 	"kafsck/replica/unnamed"
 	"kafsck/verdict"
-	"kafsck/verdict/nodes"
 	"kafsck/verdict/runbook"
 )
 
@@ -109,7 +108,7 @@ func (m *Merged) begin(first *prologue, verb string) {
 	m.Run = first.Run
 	m.Question.Verb = verb
 	if m.Paths.Nodes == nil {
-		m.Paths.Nodes = nodes.OfOlderShard(first.HotCopies, m.Paths.Locked)
+		m.Paths.Nodes = olderNodes(first.HotCopies, m.Paths.Locked)
 	}
 	m.Paths.Typed = func(shown string) string { return cmp.Or(m.typed[shown], shown) }
 	inc := &incident.Incident{Case: &logdir.Case{Notes: first.Notes}, HotCopies: first.HotCopies}
@@ -118,17 +117,6 @@ func (m *Merged) begin(first *prologue, verb string) {
 		inc.Clusters, inc.Case.Brokers = append(inc.Clusters, cl), append(inc.Case.Brokers, cl.Brokers...)
 	}
 	m.Incident = inc
-}
-
-// coverage fills in what earlier releases have stored only in the scope, or only for the verdict.
-func (m *Merged) coverage() verdict.Coverage {
-	v := m.Question.Coverage
-	s := &m.Scope
-	v.History = s.History
-	v.Omitted = s.Omitted
-	v.Quick = s.Quick
-	v.HasOneBroker = v.HasOneBroker || s.Brokers-s.Controllers-s.ExtraCopies <= 1
-	return v
 }
 
 func (m *Merged) end(last *epilogue) {

@@ -43,6 +43,10 @@ type journal struct {
 	dir backup
 	// ownsLock means that a repair, not a broker, created the .lock of the log directory.
 	ownsLock bool
+	// These are set for a journal of version 1, when it is read.
+	hasNestedNewFiles bool // the folder of new files repeats the folders of the root
+	leavesNoMarker    bool // a run that was killed has left only an empty lock file
+	movesEarly        bool // stateMove was entered before all roots had a journal
 
 	Type      string `json:"type"` // "repair-journal"
 	Version   int    `json:"version"`
@@ -134,14 +138,22 @@ func readJournal(dir backup) (*journal, error) {
 		return nil, refused("%s %s; nothing was changed", at, why)
 	}
 	if j.Version == 1 {
-		j.HadLock = j.Partition || slices.ContainsFunc(j.Stays, func(s stay) bool { return s.File == lockName })
-		if j.Created {
-			j.CreatedRoots = []string{j.Root}
-		}
+		j.convertVersion1()
 	}
 	s, err := dir.state()
 	j.State = cmp.Or(s, j.State)
 	return j, err
+}
+
+// convertVersion1 fills in what a journal of version 1 does not state. The file on disk stays as it is.
+func (j *journal) convertVersion1() {
+	j.HadLock = j.Partition || slices.ContainsFunc(j.Stays, func(s stay) bool { return s.File == lockName })
+	if j.Created {
+		j.CreatedRoots = []string{j.Root}
+	}
+	j.hasNestedNewFiles = true
+	j.leavesNoMarker = true
+	j.movesEarly = true
 }
 
 // problem returns why a journal must not be followed, or "".
@@ -212,7 +224,7 @@ func (j *journal) enter(sys system, s state) error {
 
 // changedRoot reports whether the root may differ from what it was before the repair.
 func (j *journal) changedRoot() bool {
-	if j.Version == 1 && j.State == stateMove { // version 1 entered this state before all roots had a journal
+	if j.movesEarly && j.State == stateMove {
 		_, err := os.Lstat(j.dir.file(oldFolder))
 		return !errors.Is(err, fs.ErrNotExist)
 	}
@@ -221,7 +233,7 @@ func (j *journal) changedRoot() bool {
 
 // waiting returns the path of a new file before it is moved into place, or of the bytes that a splice adds.
 func (j *journal) waiting(file string) string {
-	if j.Version == 1 {
+	if j.hasNestedNewFiles {
 		return filepath.Join(j.dir.file(newFolder), filepath.FromSlash(file))
 	}
 	return j.dir.path(newFolder, file)

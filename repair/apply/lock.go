@@ -51,8 +51,7 @@ func newGate(sys system, list []*journal) (*gate, error) {
 		}
 		if info != nil {
 			marked, _ := exists(j.markerPath())
-			// A run with a journal of version 1 left no marker when it was killed, but only an empty lock file.
-			interruptedUnmarked := j.Version == 1 && j.State != stateDone && info.Size() == 0
+			interruptedUnmarked := j.leavesNoMarker && j.State != stateDone && info.Size() == 0
 			interrupted := marked || interruptedUnmarked
 			j.ownsLock = hasLockMark(j.lockPath()) || (interrupted && !j.HadLock)
 			if err := g.lock(j); err != nil {

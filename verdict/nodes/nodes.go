@@ -114,21 +114,6 @@ func rowOf(cl *model.Cluster, b *logdir.Broker) Node {
 	return n
 }
 
-// OfOlderShard returns as much of the table as the shards of earlier releases show.
-func OfOlderShard(hot []model.HotCopy, locked []int32) (t Table) {
-	for _, b := range verdict.BrokerRefs(locked...) {
-		t = append(t, Node{Broker: b, State: Running, Source: Lock, HasReplicas: true})
-	}
-	for _, h := range hot {
-		n := Node{Broker: h.Broker, IsHot: true, HasReplicas: true}
-		if h.Proved {
-			n.State = Running
-		}
-		t = append(t, n)
-	}
-	return t
-}
-
 // WithStopped adds the brokers that the verdicts on the partitions have found down. Some are not among the inputs. A proof
 // that a broker was running outranks those verdicts.
 func (t Table) WithStopped(brokers []model.BrokerRef) Table {
