@@ -9,4 +9,13 @@
 //
 // It opens files to read them and changes nothing; every deletion or truncation is
 // an Action that it describes. It does not grade what is lost: incident does.
+//
+// The folder has these packages:
+//
+//	clusterstate  what the controller knew: topics, leaders, brokers and settings
+//	zkstate       builds that state from ZooKeeper's nodes
+//	processes     how each process of a broker has ended
+//	fetched       a leader's responses to Fetch requests
+//	groupreset    whether a group's offset must be reset after a loss
+//	kafkacmd      the command lines of Kafka's own tools
 package broker

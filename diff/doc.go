@@ -16,4 +16,8 @@
 // [Pair] lists the divergences of two live replicas. [Missing] lists the records that one copy has and another lacks,
 // from which losses are derived. This package never decides which replica is right. The caller names the leader, and
 // that affects only the kind of a difference.
+//
+// The folder has one more package:
+//
+//	splice  decides whether another replica's batches can fill a hole
 package diff

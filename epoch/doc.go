@@ -22,4 +22,8 @@
 // Values are plain slices; every method that changes one returns the new value.
 // This package never reads a file, and never trusts an epoch because a header
 // carries it.
+//
+// The folder has one more package:
+//
+//	remoteepochs  the epochs of the part of a log that is only in remote storage
 package epoch

@@ -41,4 +41,10 @@
 //
 // Sources: LogManager.loadLogs, LocalLog.parseTopicPartitionName, LogFileUtils.offsetFromFileName,
 // LocalLog.replaceSegments, MetaPropertiesEnsemble, Snapshots.parse (Kafka 4.3.1).
+//
+// The folder has these packages:
+//
+//	logseek  finds an offset, a time or an epoch without reading all of a log
+//	extent   what Kafka has removed from a copy
+//	ownlog   recognises a segment of one of Kafka's own logs
 package logdir

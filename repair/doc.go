@@ -17,4 +17,19 @@
 // A voter whose metadata is restored keeps its own quorum-state. If it has lost that file and is not the only
 // voter, it starts in a new epoch, so that it cannot vote twice. In a dynamic quorum it gets back the directory.id
 // by which the quorum knows it.
+//
+// The folder has these packages:
+//
+//	plan       the stored documents of a repair
+//	apply      carries out a plan, and verifies it without the planner's code
+//	assemble   what the planners share
+//	logedit    plans the changes to .log files
+//	epochfile  regenerates a leader-epoch-checkpoint
+//	opentxn    ends the open transactions of extended logs
+//	salvage    assembles one log from all copies
+//	carve      recovers logs from raw bytes
+//	adopt      makes a new topic of the directories of a deleted one
+//	rebuild    plans new cluster metadata from the partitions
+//	reinstate  what adopt and rebuild share
+//	plantest   draws replicas for the table tests
 package repair

@@ -19,14 +19,27 @@
 // This package reports facts and does not grade them. A bad CRC or a gap is an [Anomaly], and the check
 // package decides how serious it is. A failed read is an error, never an anomaly.
 //
-// The work is divided among internal packages:
+// The folder has these packages:
 //
+//	readfile      reads files, with errors that name the file and the position
 //	walk          reads segments and turns their bytes into blocks
+//	block         describes one batch without its records
+//	blocktable    caches those descriptions
 //	headers       corrects base offsets and leader epochs, which no CRC covers
+//	placement     whether a batch belongs at its offset
 //	probe         chooses what a quick read skips
 //	watch         the interface of the checks that run during a walk
+//	anomaly       the problems that a walk can find
 //	indexes       checks .index and .timeindex files
 //	producers     checks sequence numbers, .snapshot and .txnindex files
+//	txnindex      reads a .txnindex in step with a walk
 //	transactions  tracks transactions
 //	records       decodes every record
+//	visibility    whether a consumer gets a record
+//	counterpart   when one log has the record of another
+//	logread       reads logs for code that makes many passes
+//	copywindow    whether a broker was running while its files were copied
+//	keptend       compares a log with the end that prestart has kept
+//	stored        what retention and the cleaner know of a log
+//	unnamed       the logs in lost+found, and their names
 package replica

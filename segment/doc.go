@@ -52,4 +52,9 @@
 //
 // Source of truth: org.apache.kafka.common.record.FileLogInputStream,
 // DefaultRecordBatch, LegacyRecord.
+//
+// The folder has these packages:
+//
+//	framing    how far Kafka reads a .log
+//	indexrows  the entries of indexes and snapshots, as rows
 package segment
