@@ -14,7 +14,7 @@ type CrashEvent struct {
 	Cluster      *model.Cluster
 	Processes    []model.Process // by broker
 	FromMs, ToMs int64
-	// Each of these flags is set if incident.Crash has it set for at least one of the partitions.
+	// Each of these flags is set if model.Crash has it set for at least one of the partitions.
 	Pending, Recorded, MaybeRestored, AcksGiven, AcksComplete, NoticedLate bool
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
 	Open   int
@@ -23,7 +23,7 @@ type CrashEvent struct {
 	Single      int
 	SingleNames []string
 	// Settled counts the partitions for which evidence shows what the crash lost. The key is the
-	// kind of evidence; see incident.Crash.SettledBy.
+	// kind of evidence; see model.Crash.SettledBy.
 	Settled map[string]int
 	// FirstSingle and FirstSettled count a partition only at its first such crash, so they can be added up over events.
 	FirstSingle  int

@@ -74,7 +74,7 @@ type Export struct {
 	Removed bool
 	Topics  [][2]string
 	Create  steps.List
-	// NeedsNoRestore is set if it has only records that were probably deleted or aborted; see incident.Missed.
+	// NeedsNoRestore is set if it has only records that were probably deleted or aborted; see model.Missed.
 	NeedsNoRestore bool
 	// HasReaders is set if a consumer group has to be moved back after the restore.
 	HasReaders bool

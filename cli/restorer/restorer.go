@@ -1,4 +1,16 @@
 // Package restorer starts kafsck-restore, the only program of the project that connects to a cluster.
+//
+// With --bootstrap-server, its answers take this way:
+//
+//	cli/cluster.go                   gets one restorecall.Survey, before any partition is judged
+//	incident/asked                   draws an outline of the leader's log, and judges every copy against it
+//	verdict/asked.go                 adds up the comparisons, and decides on DONE
+//	verdict/starts                   tests the conditions of a start; one that cannot be tested stays a step
+//	batches.go                       fetches the batches that a log lacks, into one unnamed file
+//	repair/leader.go                 plans the patch with the proofs of diff/splice, or says why there is none
+//	repair/apply/verify_patched.go   verifies each patched segment in full
+//	verdict/runbook/cluster.go       chooses the steps, and the logs that repair moves
+//	cli/repair_cluster.go            keeps the ends, asks again, moves, and verifies that no moved log can lead
 package restorer
 
 import (

@@ -194,7 +194,7 @@ var rules = []rule{
 	{anomaly.EmbeddedBatch, is(finding.EmbeddedBatch, note), "intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log"},
 }
 
-// UnknownMagic is a batch in which only the magic byte is wrong. It is a special case of replica.BadChecksum, which
+// UnknownMagic is a batch in which only the magic byte is wrong. It is a special case of anomaly.BadChecksum, which
 // ExplainChecksums recognises by reading the batch again.
 const UnknownMagic anomaly.Kind = "magic-unknown"
 

@@ -254,7 +254,7 @@ func testFunctions(t *testing.T) map[string]bool {
 	t.Helper()
 	name := regexp.MustCompile(`^Test[A-Z]`)
 	out := map[string]bool{}
-	for _, dir := range []string{"check", "replica", "incident", "cli", "broker"} {
+	for _, dir := range []string{"incident/check", "replica", "incident", "cli", "broker"} {
 		files, err := filepath.Glob(filepath.Join(fixture.Root(t), dir, "*_test.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(dir, err)

@@ -11,5 +11,5 @@
 //     epoch, so a coordinator that lost its newest records leaves the transactional id unusable.
 //
 // A marker is written only if every assigned replica is among the inputs and none has diverged. Whether a
-// transaction was committed is for incident.TransactionEvidence to say.
+// transaction was committed is for txns.Evidence to say.
 package opentxn

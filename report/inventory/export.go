@@ -182,7 +182,7 @@ type Export struct {
 
 	totals  exportTotals
 	exposed []string // see AddExposed
-	// UndecidedTransactions is incident.Trace.Undecided.
+	// UndecidedTransactions is txns.Trace.Undecided.
 	UndecidedTransactions []string
 	others                []OtherTopic
 	removed               []removedTopic

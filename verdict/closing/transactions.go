@@ -81,7 +81,7 @@ func (a *account) findOpen(sources []*model.Copy) {
 	}
 }
 
-// transaction is the part of a replica.Transaction that the check needs. A large loss can have a million of them.
+// transaction is the part of a transactions.Transaction that the check needs. A large loss can have a million of them.
 type transaction struct {
 	First, Last, Marker int64
 	State               transactions.State
@@ -90,7 +90,7 @@ type transaction struct {
 	unlisted            bool // State is assumed, because the bundle lists only newer transactions
 }
 
-// ended returns what incident.IsOwnMarker needs.
+// ended returns what txns.IsOwnMarker needs.
 func (t transaction) ended() *transactions.Transaction {
 	return &transactions.Transaction{ProducerEpoch: t.ProducerEpoch, MarkerEpoch: t.MarkerEpoch, Marker: t.Marker}
 }

@@ -5,6 +5,10 @@
 // A start is listed only if the models of the controller and of truncation show that it loses none of the records in
 // the inputs. Otherwise the list ends with the step that resolves the uncertainty. A start is judged only on the disks
 // as they are, so a list with a repair ends with the verdict on its result.
+//
+// After a restore, one broker that is stopped for a repair does not undo the later phases. A verb without a verdict on the
+// cluster, such as usage or salvage, leads to one with --down. Without a folder on disk, --saved, --applied and --before fill
+// one in memory. That keeps no records, so the export then comes before the start.
 package runbook
 
 import (
