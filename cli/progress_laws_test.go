@@ -73,7 +73,8 @@ func statementsOn(c *logdir.Case, flags string) (list []runbook.Progress) {
 // judgedWith returns the state of some inputs and their repair plan, which is nil if the planner refuses.
 func judgedWith(t *testing.T, c *logdir.Case, stated runbook.Progress) (runbook.State, *plan.Plan) {
 	inc := incident.Open(c, withVerdictChecks(c, incident.Options{Stopped: stated.Stopped, Down: stated.Down, Running: stated.Running, Dead: stated.Dead, NoOutage: stated.NoOutage}))
-	v := verdict.Begin(inc, inc.Findings(), finding.Warning)
+	v := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
+	v.AddFindings(inc.Findings())
 	for p := range inc.Partitions(t.Context()) {
 		p.Facts = verdict.FactsOf(p)
 		v.Add(p)

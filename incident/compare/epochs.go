@@ -16,7 +16,7 @@ import (
 )
 
 // No CRC covers the leader epoch in a batch header. A batch that differs from both neighbours is caught by
-// the log alone (anomaly.SuspectEpoch). Any other short run with its own epoch is an election or a bit
+// the log alone (block.SuspectEpoch). Any other short run with its own epoch is an election or a bit
 // flip, and needs outside evidence:
 //
 //	log       0 0 0 99 2 2 5 5     a flip: 99 is in nobody's books, and 2 follows it
