@@ -78,7 +78,7 @@ func TestUsageCountsEveryByteAndBundlesAgree(t *testing.T) {
 }
 
 func TestUsageReadsReleasedBundles(t *testing.T) {
-	replicas := usageLines(t, 0, "internal/collect/endtoend/testdata/version-1/broker-1.kafsck")["usage"]
+	replicas := usageLines(t, 0, "collect/endtoend/testdata/version-1/broker-1.kafsck")["usage"]
 	if !slices.ContainsFunc(replicas, func(l map[string]any) bool { return l["dueSegments"] != json.Number("0") }) {
 		t.Errorf("nothing is due after years: %v", replicas)
 	}

@@ -152,7 +152,7 @@ func TestLegacyCompacted(t *testing.T) {
 			name       string
 			log        diff.LogContent
 			want, gone string
-		}{{"cleaned", cleaned, "", ""}, {"lossy", lossy, "record-loss [4,6)", "[4,6) 3"}} {
+		}{{"cleaned", cleaned, "", ""}, {"lossy", lossy, "record-loss [4,6)", "[4,5) 3 [5,6) 3"}} {
 			list, err := diff.Pair(full, c.log, diff.Options{Ruler: -1, Compacted: true})
 			if err != nil {
 				t.Fatal(err)

@@ -33,7 +33,7 @@ var notCodes = slices.Concat(
 	// What kafsck recover says to its own parts.
 	strings.Fields("task.Verb restorecall.Flag restorecall.Want restorecall.Outcome agent.Collect agent.Apply agent.Status agent.Logs remote.Serve remote.Print remote.Ping"),
 	// Values that are reported in other words, or not at all.
-	strings.Fields("anomaly.Kind bundle.SizeLimit bundle.Stop check.AnomalyKind check.Scope commitment.Acked clusterstate.Origin restore.Check restore.Choice closing.Fate"),
+	strings.Fields("anomaly.Kind bundle.SizeLimit bundle.Stop check.Kind check.Scope commitment.Acked clusterstate.Origin restore.Check restore.Choice closing.Fate"),
 )
 
 var (
@@ -44,7 +44,7 @@ var (
 // declaredCodes returns the values of the product's exported string constants that look like codes, by family.
 func declaredCodes(t *testing.T) map[string][]string {
 	families := map[string][]string{}
-	notProduct := strings.Fields("bench conformance deploy packaging testdata testing tools tui")
+	notProduct := strings.Fields("bench conformance deploy packaging testdata tools tui busytest fakecluster fixture historytest logtest plantest rofstest scenario resident")
 	err := filepath.WalkDir("../..", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
