@@ -40,6 +40,14 @@ func (h *handover) testFileForms(t *testing.T, flag, name, text string) (clean f
 	return clean
 }
 
+func TestServerLogOfAnotherFormAsPath(t *testing.T) {
+	t.Chdir(t.TempDir())
+	log := strings.Repeat("[2026-11-30 01:51:56,010] INFO [BrokerServer id=1] Transition from STARTING to STARTED (kafka.server.BrokerServer)\n", 2)
+	for _, data := range []string{strings.ReplaceAll(log, "\n", "\r"), inUTF16(log, binary.LittleEndian), inUTF16(log, binary.BigEndian)} {
+		runForm(t, put("server.log", data)).says("server.log", "line 1 has", "as UTF-16 with a byte order mark")
+	}
+}
+
 func TestFormsOfServerLogs(t *testing.T) {
 	line := regexp.MustCompile(`(?m)^\[(?P<d>\S+) (?P<t>\S+),(?P<ms>\d+)\] (?P<level>\w+) (?P<m>.*) \(\S+\)$`)
 	for _, recording := range []string{"unclean-election", "zk-unclean-election"} {

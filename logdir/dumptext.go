@@ -13,11 +13,14 @@ import (
 var (
 	// dumpLine matches a line that kafka-dump-log prints about a file, a batch or a record.
 	dumpLine = lazy.Regexp(`(?m)^\s*(Dumping .*\d{20}\.\w+|(Log s|S)tarting offset: \d|baseOffset: \d+\s+lastOffset: \d|(\| )?offset: \d+ (position|CreateTime|LogAppendTime|isValid): )`)
+	// textStart matches the beginning of a server log, and of the output of kafka-dump-log.
+	textStart = lazy.Regexp(`^(\[?\d{4}-\d\d-\d\d[ T]\d\d:|Dumping )`)
 	// dumpedSegment matches the path of the file that was dumped, without its extension.
 	dumpedSegment = lazy.Regexp(`(?m)^\s*Dumping\s+(.{0,500}\d{20})\.`)
 )
 
-// dumpTextError names the files to ask for, if f is the output of kafka-dump-log. Otherwise it returns nil.
+// dumpTextError names the files to ask for, if f is the output of kafka-dump-log. For that or a server log in a form
+// which kafsck does not read, it names the forms that work. Otherwise it returns nil.
 func dumpTextError(f *File) error {
 	const sniffedBytes = 8 << 10
 	if !f.Mode.IsRegular() {
@@ -33,6 +36,9 @@ func dumpTextError(f *File) error {
 		return nil
 	}
 	head, _ := io.ReadAll(io.LimitReader(text, sniffedBytes))
+	if err := textfile.Check(head); err != nil && textStart().Match(bytes.ReplaceAll(head, []byte{0}, nil)) {
+		return err
+	}
 	if bytes.IndexByte(head, 0) >= 0 || !dumpLine().Match(head) { // the records of a segment can have such lines too
 		return nil
 	}

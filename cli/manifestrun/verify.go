@@ -41,7 +41,7 @@ func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, 
 		if _, bad := errors.AsType[*manifest.Bad](err); bad {
 			return nil, "", exit.Usagef("%s, %v", name, err).Hint("give a list written by kafsck manifest or sha256sum")
 		}
-		return nil, "", err
+		return nil, "", fmt.Errorf("%s: %w", name, err)
 	}
 	return entries, hex.EncodeToString(hash.Sum(nil)), nil
 }

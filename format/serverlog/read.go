@@ -116,7 +116,6 @@ func readKeeping(ctx context.Context, name string, r io.Reader, opt Options, kee
 			f.Err = fmt.Errorf("line %d: %w", n, err)
 			return f, fmt.Errorf("%s %w", name, f.Err)
 		}
-		f.Lines = n
 		if n == 1 {
 			f.Binary = bytes.IndexByte(l.bytes, 0) >= 0
 			// A rotation that truncates the file leaves zeros before its first line.
@@ -124,6 +123,7 @@ func readKeeping(ctx context.Context, name string, r io.Reader, opt Options, kee
 				return f, fmt.Errorf("%s: %w", name, f.Err)
 			}
 		}
+		f.Lines = n
 		if n%4096 == 0 && ctx.Err() != nil {
 			return f, ctx.Err()
 		}

@@ -24,7 +24,7 @@ func indexServerLogs(inc *model.Inputs) {
 	lines := &inc.Lines
 	for _, f := range inc.Options.ServerLogs {
 		if f.Err != nil {
-			inc.AddError(f.Name, fmt.Errorf("server log: %w; the %d lines before the error were used", f.Err, f.Lines))
+			inc.AddError(f.Name, fmt.Errorf("server log: %w%s", f.Err, words.When(f.Lines > 0, fmt.Sprintf("; the %d lines before the error were used", f.Lines))))
 		}
 		if f.Err != nil && f.Lines == 0 {
 			continue
