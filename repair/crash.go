@@ -149,6 +149,7 @@ func (b *builder) noteSkippingGroups(p *model.Partition, end int64) {
 	for _, c := range groups.PositionsIn(p) {
 		at := topics.GroupPosition{Commit: c, Meeting: readers.Meet(&c)}
 		offset, needed := at.Reset()
+		needed = needed && !at.Meeting.IsUpToClient
 		// A damaged batch at the end of the longest log is not in the result, although a group may have read it.
 		if !needed && c.Offset > end && !c.Deleted && !c.Pending {
 			offset, needed = end, true

@@ -3,6 +3,8 @@
 // group's current position on the cluster.
 package groupreset
 
+import "cmp"
+
 // Kind says where a group keeps its positions.
 type Kind string
 
@@ -16,8 +18,8 @@ const (
 type Risk string
 
 const (
-	// Safe means that the group resumed at or before the offset where the logs diverge, or that its
-	// client checks leader epochs.
+	// Safe means that the group resumed at or before the offset where the logs diverge, or that a
+	// commit shows that its client has gone back.
 	Safe Risk = "safe"
 	// Open means that the group's position was not after the divergence, but a consumer that kept
 	// running may still commit such a position.
@@ -51,6 +53,8 @@ type Reader struct {
 	// Transactional is set for a reader of a deleted topic that commits inside transactions, and so has processed
 	// nothing after ReadTo.
 	Transactional bool `json:"transactional,omitempty"`
+	// HasOutlivedTopic is set for a reader of a deleted topic whose position Kafka had not removed, as after a crash.
+	HasOutlivedTopic bool `json:"outlivedTopic,omitempty"`
 	// AdoptedMs is when the inputs of an adoption end, if Fork is the group's position in the deleted topic. Otherwise it is 0.
 	AdoptedMs int64 `json:"-"`
 	// Rewind is set by Work.AddRewinds.
@@ -114,11 +118,25 @@ func (r Reader) skipTarget(live Position) (offset int64, ok bool) {
 	case live.Offset <= r.Fork:
 		return 0, false
 	case r.Kind == Consumer && live.Epoch >= 0 && r.Epoch >= 0:
-		// A commit with an epoch from after the truncation comes from a client that has checked its
-		// position against the new log.
+		// A client that commits an epoch from after the truncation has usually checked its position against
+		// the new log. MayHavePassed names what it has skipped otherwise.
 		return r.Fork, live.Epoch < r.Epoch || r.Risk == Skips
 	}
 	return r.Fork, r.AtRisk()
+}
+
+// MayHavePassed returns the offsets [from, to) of new records that the group has left behind, unless its client went back
+// by itself. The range is empty if its position does not suggest that. Target leaves such a group where it is, because a
+// reset would repeat all that it has read since.
+func (r Reader) MayHavePassed(live Position) (from, to int64) {
+	hasNewEpoch := 0 <= r.Epoch && r.Epoch <= live.Epoch
+	switch lostTo := cmp.Or(r.ReadTo, r.Position); {
+	case r.HasOutlivedTopic && live.Offset > r.Position:
+		return 0, r.Position
+	case r.Risk == Stranded && hasNewEpoch && live.Offset > lostTo:
+		return r.Fork, lostTo
+	}
+	return 0, 0
 }
 
 // Done records that a position has been dealt with, so that another run does not move the group back again.

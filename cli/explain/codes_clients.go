@@ -27,7 +27,7 @@ var clientsGroups = []group{
 		{"may-have-skipped", "It has continued, and its commits do not show whether it went back first."},
 	}},
 	{"what kafsck-restore expects of a group", "groupreset.Risk", []entry{
-		{"safe", "It has resumed at or before the point where the logs diverge, or its client checks leader epochs."},
+		{"safe", "It has resumed at or before the point where the logs diverge, or a commit shows that its client has gone back."},
 		{"open", "Its position was not after the point where the logs diverge, but a consumer that kept running may still commit one that is."},
 		{"stranded", "Its position was on lost records. The commit has a leader epoch, so the client can notice the truncation."},
 		{"skips", "It will skip records, has skipped them, or may have."},

@@ -29,7 +29,11 @@ func (g *Groups) Exported(p *model.Partition) (out []groupreset.Reader) {
 	for _, c := range g.PositionsIn(p) {
 		at := GroupPosition{Commit: c, Meeting: r.Meet(&c)}
 		m := &at.Meeting
-		if len(r.Forks) == 0 && m.Kind != CommitLost && (m.Skip == NoSkip || len(p.Losses) == 0) {
+		// A position beyond the end needs its reset even if no other file shows what was lost. A single disk without the
+		// metadata is more likely to be a follower that lags.
+		isBeyondEnd := m.Kind == BeyondEnd && (!p.Ruling.Guess || len(p.ReadableLive()) > 1)
+		skips := m.Skip != NoSkip && (len(p.Losses) > 0 || isBeyondEnd)
+		if len(r.Forks) == 0 && m.Kind != CommitLost && !skips {
 			continue
 		}
 		x := readerOf(p, &c, r.risk(&c, m))
@@ -64,6 +68,7 @@ func (g *Groups) FormerReaders(p *model.Partition) (out []groupreset.Reader) {
 		x.Fork = 1 << 53 // the highest number that every reader of JSON keeps
 		x.ReadTo = c.Offset
 		x.Transactional = c.Transactional
+		x.HasOutlivedTopic = !slices.ContainsFunc(g.Commits(p.Topic, p.Number), func(d Commit) bool { return d.Group == c.Group && d.Deleted && d.Rules })
 		out = append(out, x)
 	}
 	return out
@@ -83,7 +88,7 @@ func readerOf(p *model.Partition, c *Commit, risk groupreset.Risk) groupreset.Re
 
 func (r *Readers) risk(c *Commit, m *Meeting) groupreset.Risk {
 	switch {
-	case m.Skip == ClientDecides:
+	case m.Skip == ClientDecides || m.IsUpToClient:
 		return groupreset.Stranded
 	case m.Skip != NoSkip:
 		return groupreset.Skips

@@ -67,6 +67,9 @@ type Meeting struct {
 	// Skip says whether the group misses the offsets [SkipFrom, SkipTo) of the leader's log.
 	Skip             Skip
 	SkipFrom, SkipTo int64
+	// IsUpToClient is set if the group has skipped those offsets only if its client did not check the epoch that it commits.
+	// Most clients do, so the group is named, but only its owner resets it.
+	IsUpToClient bool
 	// ResetMs is a time whose first record lies at or before GroupPosition.Reset, for tools that cannot reset
 	// a share group to an offset; 0 means the start of the log.
 	ResetMs int64

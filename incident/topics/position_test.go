@@ -56,7 +56,7 @@ func TestACommitAfterARetryShowsNoSkip(t *testing.T) {
 		p.Losses = []model.Loss{{From: &lostFrom, Copies: make([]model.CopyRef, 1)}}
 		r := &Readers{p: p, Forks: []Fork{{Offset: 100}}}
 		var got trail
-		for _, c := range []Commit{{Offset: 100, LeaderEpoch: 1}, {Offset: 150, LeaderEpoch: 1}, {Offset: 180, LeaderEpoch: 2}} {
+		for _, c := range []Commit{{Offset: 100, LeaderEpoch: 1}, {Offset: 150, LeaderEpoch: 1}, {Offset: 140, LeaderEpoch: 2}} {
 			got.follow(&c, r.meetUnder(&c))
 		}
 		if got.skip != want {
@@ -79,7 +79,9 @@ func TestWhatAGroupSkips(t *testing.T) {
 		{"it has gone on from there, or from the fork", []Commit{bare(150, 4000), bare(180, 6000)}, MayHaveSkipped},
 		{"it was reset to the fork first", []Commit{bare(150, 4000), bare(100, 6000), bare(180, 7000)}, NoSkip},
 		{"it stands after the fork with an epoch", []Commit{checked(150, 0)}, ClientDecides},
-		{"its client has checked the epoch", []Commit{checked(150, 0), checked(180, 1)}, NoSkip},
+		{"a commit shows that its client has gone back", []Commit{checked(150, 0), checked(140, 1), checked(180, 1)}, NoSkip},
+		{"its client may not have checked the epoch", []Commit{checked(150, 0), checked(180, 1), checked(190, 1)}, MayHaveSkipped},
+		{"its owner has reset it since", []Commit{checked(150, 0), checked(180, 1), bare(100, 7000), checked(190, 1)}, NoSkip},
 		{"no broker checks a share group's epoch", []Commit{shared(150, 0)}, WillSkip},
 		{"the share group has gone on", []Commit{shared(150, 0), shared(180, 1)}, HasSkipped},
 	} {

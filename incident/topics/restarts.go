@@ -81,8 +81,9 @@ func (x shortRestart) addSkip(m *Meeting, commits []Commit) {
 		m.SkipTo = to
 	case x.offset < m.SkipFrom:
 		m.SkipFrom = x.offset
-		if m.Skip == ClientDecides { // it would not go back that far
+		if m.Skip == ClientDecides || m.IsUpToClient { // it would not go back that far
 			m.Skip = skip
+			m.IsUpToClient = false
 		}
 	}
 }

@@ -161,6 +161,7 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	skippedNoRecord := t.skip == HasSkipped && r.hasOnlyMarkers(t.skipFrom, t.skipTo)
 	if t.skipFrom < t.skipTo && !skippedNoRecord {
 		m.Skip, m.SkipFrom, m.SkipTo = t.skip, t.skipFrom, t.skipTo
+		m.IsUpToClient = t.isUpToClient
 	}
 	if m.Kind != LostEpoch {
 		read = 0 // a group may well be rewound on purpose
@@ -308,16 +309,24 @@ type trail struct {
 	readTo           int64
 	skip             Skip
 	skipFrom, skipTo int64
+	isUpToClient     bool // as in Meeting
 	lostFrom, lostTo int64
 }
 
 func (t *trail) follow(c *Commit, m Meeting) {
 	t.noteLostReads(c, m)
-	// A client that checks its position and then commits again has gone back by itself, even if that commit was lost too.
-	open := t.skipFrom < t.skipTo && (t.skip != ClientDecides || !c.Checked())
+	// A commit in the new log at or below the old position shows that the client has gone back. A later one shows nothing,
+	// because librdkafka can load a position without checking its epoch.
+	isChecked := c.Checked() && (t.skip == ClientDecides || t.isUpToClient)
+	open := t.skipFrom < t.skipTo && !isChecked
 	switch {
 	case m.Kind == MeetingUnknown:
+	case isChecked && !m.Harmful() && c.Reach() > t.skipTo:
+		t.skip = MayHaveSkipped
+		t.isUpToClient = true
+		t.readTo = max(t.readTo, c.Reach())
 	case m.Harmful():
+		t.isUpToClient = false
 		// The group may have read more of this log before it followed another leader.
 		from, to := max(m.sharedTo, t.readTo), c.Reach()
 		if m.Kind != LostEpoch {
@@ -338,6 +347,7 @@ func (t *trail) follow(c *Commit, m Meeting) {
 		t.skipFrom, t.skipTo = from, to
 	case !open || c.Reach() <= t.skipFrom:
 		t.skip, t.skipFrom, t.skipTo = NoSkip, 0, 0
+		t.isUpToClient = false
 		t.readTo = max(t.readTo, c.Reach())
 	case c.Share || c.Checked() && t.skip != MayHaveSkipped:
 		if t.skipTo = min(t.skipTo, c.Reach()); c.Reach() > t.skipTo {

@@ -40,7 +40,12 @@ func (a *account) findSkips() {
 // It needs no leader.
 func (a *account) findStranded() {
 	losses := a.losses[a.key]
-	if !slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Counts() }) || a.recreated() {
+	if a.recreated() {
+		return
+	}
+	// Without metadata, the first evidence can hide a loss. The position beyond the end is then its only sign.
+	couldHideLoss := a.old.Ruling.Guess && !a.now.Ruling.Guess
+	if !couldHideLoss && !slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Counts() }) {
 		return
 	}
 	groups := a.groups(a.ctx)

@@ -164,6 +164,8 @@ func skipOutcome(p *topics.GroupPosition) string {
 		return ""
 	case m.Skip == topics.ClientDecides:
 		return "A Java client since 2.3 notices the truncation and goes back, or fails with LogTruncationException if auto.offset.reset is none. Other clients can skip the new records at these offsets."
+	case m.IsUpToClient:
+		return "New records took the offsets of lost ones. A Java client since 2.3 has gone back to read them, but librdkafka can fail to, and the commits do not show which happened."
 	case m.Skip == topics.MayHaveSkipped:
 		return "New records took the offsets of lost ones, and the commits do not show that the group went back to read them."
 	case p.Share:

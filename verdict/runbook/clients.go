@@ -23,7 +23,7 @@ func (r *runbook) resetGroups() {
 		r.add(steps.ResetGroups, "reset the groups", nil, "%s still beyond the end of a log that lost records, and will skip new ones. %s",
 			words.Plural(len(stranded), "Group ", "Groups ")+words.Few(stranded, examples)+words.Plural(len(stranded), " is", " are"), goOn).Command = r.Again("groups")
 	case r.firstExtension() != nil:
-	case r.rebuilt() != nil && !r.Folder.Closes && !r.restoresFolder():
+	case r.rebuilt() != nil && !r.Folder.Closes: // without metadata, an export leaves out the readers of an only replica
 		r.add(steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. %s", goOn).Command = r.Again("groups")
 	case r.exportsLater: // the export names those groups to kafsck-restore
 	case len(readers) > 0 && !slices.ContainsFunc(r.exports(), func(x verdict.Export) bool { return !x.Removed }):

@@ -122,7 +122,7 @@ func (g *Group) position(at place, live int64, earlier receipt.Position) receipt
 func (g *Group) passedOver(p receipt.Position) (list []receipt.Span) {
 	for _, x := range g.readers {
 		if x.Topic == p.Topic && x.Partition == p.Partition {
-			list = append(list, x.deleted, receipt.Span{From: x.live.Offset - x.declined, To: x.live.Offset})
+			list = append(list, x.deleted, receipt.Span{From: x.live.Offset - x.declined, To: x.live.Offset}, x.passed())
 		}
 	}
 	if g.Streams != nil {
@@ -158,4 +158,14 @@ func (r *Restore) passedWhileRunning(ctx context.Context, g *Group, at cluster.P
 		_, passed.To, _ = r.client.Log(at.Topic, at.Number).Bounds(ctx, false)
 	}
 	return passed
+}
+
+// passed returns the new records that the group may have left behind before this run. A position from a deleted topic is
+// valid again after an adoption.
+func (x *groupReader) passed() (s receipt.Span) {
+	isValidAgain := x.HasOutlivedTopic && (x.partition.run.Export.Adopts || !x.partition.redirected())
+	if !x.settled && !isValidAgain {
+		s.From, s.To = x.MayHavePassed(x.live)
+	}
+	return s
 }
