@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/topics"
 	"kafsck/internal/lists"
 	"kafsck/replica"
+	"kafsck/replica/copywindow"
 )
 
 // farBeyond limits how far a plausible commit lies past all other known offsets, since brokers accept any
@@ -105,14 +106,14 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 	p := j.p
 	leaderIsInDoubt := p.Ruling.Guess && !guessSuffices(p)
-	if p.Compacted() || leaderIsInDoubt || j.Skips(internaltopic.ConsumerOffsets, p) {
+	if mayHideCommits(p, leader) || leaderIsInDoubt || j.Skips(internaltopic.ConsumerOffsets, p) {
 		return nil
 	}
 	j.PlacedCommits()
 	reached := highestLogEnd(p)
 	var best *topics.Commit
 	for c := range lists.Pointers(j.unplaced) {
-		isBeyondEnds := c.Offset > reached && copiedAfter(leader, c.CommitMs)
+		isBeyondEnds := c.Offset > reached && isNewerThanCommit(p, leader, c)
 		if isBeyondEnds && (best == nil || c.Offset > best.Offset) {
 			best = c
 		}
@@ -165,7 +166,7 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 
 // consumedTraces finds offsets that a group had read on an abandoned fork.
 func (j *Finder) consumedTraces(leader *model.Copy) (out []model.Loss) {
-	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.Skips(internaltopic.ConsumerOffsets, j.p) {
+	if mayHideCommits(j.p, leader) || leader.Log.LatestEpoch() < 0 || j.Skips(internaltopic.ConsumerOffsets, j.p) {
 		return nil
 	}
 	highest := map[int32]placed{}       // by epoch, for commits that name their epoch
@@ -260,7 +261,7 @@ func forkOffset(p *model.Partition, leader *model.Copy, c *placed) (int64, bool)
 		return start, true
 	}
 	switch {
-	case !copiedAfter(leader, c.CommitMs):
+	case !isNewerThanCommit(p, leader, &c.Commit):
 		return 0, false
 	case p.Ruling.Guess:
 		return highestLogEnd(p), guessSuffices(p)
@@ -314,6 +315,19 @@ func copyTime(c *model.Copy) int64 {
 func copiedAfter(c *model.Copy, ms int64) bool {
 	copied := copyTime(c)
 	return ms >= 0 && copied >= 0 && ms <= copied-model.ClockMargin.Milliseconds()
+}
+
+// isNewerThanCommit reports whether a log was surely copied after a commit. That needs no clock if the commit is from the
+// same disk of a stopped node, whose metadata may end before it.
+func isNewerThanCommit(p *model.Partition, c *model.Copy, commit *topics.Commit) bool {
+	isSameStoppedDisk := commit.Broker == c.Broker && c.Disk.Window.State == copywindow.Stopped
+	return copiedAfter(c, commit.CommitMs) || (isSameStoppedDisk && isOnlyReplica(p, c.Broker.ID))
+}
+
+// mayHideCommits reports whether the cleaner may have moved the start of an epoch, so that a commit seems to lie past a
+// fork. An only replica has none.
+func mayHideCommits(p *model.Partition, leader *model.Copy) bool {
+	return p.Compacted() && !isOnlyReplica(p, leader.Broker.ID)
 }
 
 // epochEnd returns where the leader's log continues in an epoch above e; ok is false if it does not.

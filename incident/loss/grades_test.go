@@ -383,3 +383,31 @@ func TestWhatGroupsHadRead(t *testing.T) {
 		return list
 	})
 }
+
+func TestACommitOnTheDiskOfAnOnlyReplicaRaisesItsLoss(t *testing.T) {
+	scenario.Rules[int64]{
+		{"The commit is newer than the last metadata", `
+			create 1
+			replica 1 e0:0..5 ; hw 7 ; metadata
+			commit g 9 0 ; commits
+			--stopped`,
+			9},
+		{"A commit on another disk may be newer than this copy", `
+			create 1
+			replica 1 e0:0..5 ; hw 7 ; metadata
+			commit g 9 0
+			--stopped`,
+			7},
+		{"The topic is compacted", `
+			create 1 cleanup.policy=compact
+			commit g 9 0
+			replica 1 e0:0..5 ; hw 7 ; metadata
+			--stopped`,
+			9},
+	}.Check(t, incident.Options{}, func(p *model.Partition) (end int64) {
+		for _, l := range p.Losses {
+			end = max(end, orNotKnown(l.To))
+		}
+		return end
+	})
+}

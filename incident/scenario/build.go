@@ -65,6 +65,8 @@ func (b *builder) fact(word string, args []string) {
 	case "metadata":
 		b.write(logtest.NoOp())
 		b.add("broker %s ; %s", b.broker, b.metadataLog())
+	case "commits":
+		b.addCommits("broker " + b.broker)
 	case "write":
 		records, _ := b.records(args)
 		for _, r := range records {
@@ -140,9 +142,15 @@ func (b *builder) spec() string {
 		b.add("broker 100 ; %s", b.metadataLog())
 	}
 	if len(b.commits) > 0 {
-		b.add("broker 50 ; clean ; topic __consumer_offsets-0 ; segment 0 ; raw hex=%x ; hw %d", logtest.Batch{Records: b.commits}.Encode(), len(b.commits))
+		b.addCommits("broker 50 ; clean")
 	}
 	return strings.Join(b.disks, "\n")
+}
+
+// addCommits puts the commits so far on a broker's disk.
+func (b *builder) addCommits(broker string) {
+	b.add("%s ; topic __consumer_offsets-0 ; segment 0 ; raw hex=%x ; hw %d", broker, logtest.Batch{Records: b.commits}.Encode(), len(b.commits))
+	b.commits = nil
 }
 
 func (b *builder) number(text string) int32 {

@@ -29,6 +29,7 @@
 //	records RECORDS … [OPTION …]           More records, with the options of logtest's "batch". With "resent", they
 //	                                       have the bytes of epoch 0's records at those offsets.
 //	metadata                               The broker has its own copy of the metadata log, which ends now.
+//	commits                                The broker has the groups' commits so far, instead of a node of their own.
 //
 // These facts are other evidence, and flags.
 //
