@@ -36,7 +36,7 @@ func uncleanElectionTraces(p *model.Partition, leader *model.Copy) (out []model.
 // the old leader has truncated. What a copy still has is among the losses of the candidates.
 func earlierElectionTraces(p *model.Partition) []model.Loss {
 	id, e := lastLeaderIn(p.Changes)
-	last, found := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker.Is(id) && hasEpoch(c, e) })
+	last, found := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker.Is(id) && (hasEpoch(c, e) || followsUncleanElections(p, c)) })
 	if !found && p.PendingCrash() != nil {
 		// The controller may have elected brokers that were dead already.
 		found = true
@@ -49,6 +49,13 @@ func earlierElectionTraces(p *model.Partition) []model.Loss {
 	return slices.DeleteFunc(append(uncleanElectionTraces(p, last), emptyLeaderTraces(p, last)...), func(t model.Loss) bool {
 		return slices.ContainsFunc(candidate.Losses, func(l model.Loss) bool { return l.Counts() && lists.ContainsAny(l.Epochs, t.Epochs) })
 	})
+}
+
+// followsUncleanElections reports whether there were such elections, and a copy has batches from after the last one. A leader
+// that has written nothing has its own epoch only in leader-epoch-checkpoint, which may be damaged.
+func followsUncleanElections(p *model.Partition, c *model.Copy) bool {
+	latest := c.Log.Lineage.Latest()
+	return model.UncleanAfter(p, -1) && !model.UncleanAfter(p, latest)
 }
 
 func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraft.Change, i int, previous int32) (model.Loss, bool) {

@@ -207,6 +207,16 @@ func TestWhichElectionIsBlamedWhereNoCopyIsLeft(t *testing.T) {
 			[]blamed{{5, notKnown, []int32{0}, 1}}},
 		{"Each of two unclean elections may have discarded records", twice + "replica 2 e0:0..5 e1:5..8 e2:8..9",
 			[]blamed{{5, notKnown, []int32{0}, 1}, {8, notKnown, []int32{1}, 2}}},
+		{"The last leader has written nothing, and has lost its leader-epoch-checkpoint", `
+			create 1,2
+			change isr=1
+			leader 2 isr=2
+			change isr=1,2
+			leader 1 isr=1
+			stop 1 ; leader none isr=1
+			replica 1 e0:0..5 e1:5..7 ; clean
+			replica 2 e0:0..5 e1:5..7 ; clean`,
+			[]blamed{{5, notKnown, []int32{0}, 1}}},
 		{"A commit in the old epoch belongs to the election that ended it", truncated + "commit g 9 0",
 			[]blamed{{5, 9, []int32{0}, 1}}},
 		{"The old leader's high watermark beyond every log shows how far the discarded records reached", `
@@ -319,6 +329,11 @@ func TestWhereElseTheRecordsAre(t *testing.T) {
 		{"A repair can copy a damaged batch back from a follower", `
 			create 1,2
 			replica 1 e0:0..10 ; damage batch=4 field=crc
+			replica 2 e0:0..10`,
+			[]elsewhere{{MendedBy: brokers(2)}}},
+		{"A repair can refill the leader's emptied first segment, so no restore sends those records", `
+			create 1,2
+			replica 1 ; segment 0 ; segment 4 ; records e0:4..10 ; epochs 0:0
 			replica 2 e0:0..10`,
 			[]elsewhere{{MendedBy: brokers(2)}}},
 		{"A repair can fill a hole, whatever an absent replica has", `

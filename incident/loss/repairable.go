@@ -96,7 +96,13 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 	}
 	var h splice.Hole
 	var bytes int64
-	for b := range t.Blocks(log, intactBefore(t, from), log.LogEndOffset) {
+	begin := intactBefore(t, from)
+	isAtStart := log.LogStartOffset <= from && len(log.Lineage) > 0 && from < log.Lineage[0].From
+	if isAtStart { // no batch precedes the hole, as after the oldest segments were emptied
+		begin = from
+		h.From = from
+	}
+	for b := range t.Blocks(log, begin, log.LogEndOffset) {
 		bytes += b.Length
 		isOutOfOrder := b.Flaws == 0 && b.Base < h.From
 		if bytes > maxMendBytes || isOutOfOrder {
@@ -107,7 +113,7 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 			continue
 		}
 		h.Next, h.To = &b, b.Base
-		if h.Prev != nil && (h.Headers != nil || h.From < h.To) {
+		if (h.Prev != nil || isAtStart) && (h.Headers != nil || h.From < h.To) {
 			donors, err := donorsFor(log, h.Span, others)
 			if err != nil {
 				return nil, err
