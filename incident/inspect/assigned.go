@@ -63,7 +63,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 		holdings[b] = holdingsOf(b)
 		for _, d := range b.Dirs {
 			for _, p := range d.Partitions {
-				present[p.Name()] = present[p.Name()] || p.State != logdir.Delete
+				present[p.Name()] = present[p.Name()] || !isLeftBehind(cl, p)
 			}
 		}
 	}
@@ -119,6 +119,16 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 		lists.SortBy(list, func(a absentReplica) string { return a.name })
 	}
 	return out
+}
+
+// isLeftBehind reports whether a directory is that of a former replica, which lacks all that was written since.
+func isLeftBehind(cl *model.Cluster, p *logdir.Partition) bool {
+	part := cl.State.Partitions[kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}]
+	if p.State != logdir.Stray || part == nil {
+		return p.State == logdir.Delete
+	}
+	b := p.LogDir.Broker
+	return b.IDKnown && !slices.Contains(lists.Last(part.Changes).Replicas, b.ID)
 }
 
 // OtherDisks returns the directory ids in a broker's last registration that are not among the inputs. It returns nil if
@@ -194,7 +204,7 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) {
 	read := map[string]bool{} // also on a disk whose meta.properties names another cluster
 	for p := range inc.Case.AllPartitions() {
-		if p.State != logdir.Delete && p.HasTopicID && cl.State.Topics[p.TopicID] != nil {
+		if !isLeftBehind(cl, p) && p.HasTopicID && cl.State.Topics[p.TopicID] != nil {
 			read[p.Name()] = true
 		}
 	}

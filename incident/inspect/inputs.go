@@ -163,7 +163,7 @@ func onlyInCheckpoints(inc *model.Inputs, cl *model.Cluster) (out []logdir.PathE
 func formerReplicas(cl *model.Cluster, partitions []string) string {
 	var dirs []string
 	for p := range cl.AllPartitions() {
-		if p.State == logdir.Delete && slices.Contains(partitions, p.Name()) {
+		if slices.Contains(partitions, p.Name()) && isLeftBehind(cl, p) {
 			dirs = append(dirs, p.Dir)
 		}
 	}
