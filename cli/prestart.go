@@ -36,19 +36,20 @@ read these files without a flag.
 It keeps a log's end after an unclean stop, while another replica is outside the
 ISR, and whenever the node's metadata cannot tell, as with ZooKeeper. Of any other
 replicated log it keeps the last minute, and copies at most 256 MiB for that. What
-this broker wrote while it was alone in the ISR comes first. All files take at most
-5% of the free space. Without --max-size, a run copies at most 1 GiB of other
-records; it clones where it can, as on XFS.
+this broker wrote while it was alone in the ISR comes first, with the .deleted
+segments of a truncation. All files take at most 5% of the free space. Without
+--max-size, a run copies at most 1 GiB of other records; it clones where it can.
 
 It removes an earlier file once it has proof that the start has truncated nothing
-of it, and otherwise shrinks it to the truncated batches. Those stay for 30 days if
-no producer is known to have lost them, and otherwise until you delete the file.
+of it, and otherwise shrinks it to the truncated batches. If a producer is known
+to have lost those, they stay until you delete the file. Others stay for 30 days,
+and then for as long as their topic would have them, unless the room is needed.
 On a running broker it only removes and shrinks.
 
 --repair also repairs checkpoints and indexes on which Kafka would fail or delete
 records. It changes no .log file and makes no choice. The time limit never
 interrupts a repair, and kafsck repair undo reverts it until the broker starts.` + exitHelp(
-			"0 always, so that the broker starts; what failed is printed"),
+			"0 always, so that the broker starts; it prints what it could not keep"),
 		Example: `  kafsck prestart --repair /etc/kafka/server.properties
   kafsck prestart /data1/kafka /data2/kafka`,
 		Args: needArgs(1<<16, "the broker's log directories, or the server.properties that names them"),
@@ -115,7 +116,7 @@ func prestartLineOf(r *prestart.Result) prestartLine {
 		Removed: append([]string{}, r.Removed...), Earlier: append([]string{}, r.Earlier...),
 		Shrunk: append([]string{}, r.Shrunk...), Repaired: append([]string{}, r.Repaired...), Effects: r.Returning}
 	for _, k := range r.Kept {
-		line.Kept = append(line.Kept, prestartFile(k))
+		line.Kept = append(line.Kept, prestartFile{File: k.File, Logs: k.Logs, Bytes: k.Bytes, LeftOut: k.LeftOut})
 	}
 	for _, l := range r.Short {
 		line.Short = append(line.Short, prestartShortLog(l))
@@ -175,7 +176,7 @@ func printPrestart(a *console.App, r *prestart.Result, o prestart.Options, args 
 			said = append(said, "kept only the high watermarks in "+k.File)
 			continue
 		}
-		said = append(said, fmt.Sprintf("kept the end of %s in %s (%s%s)", words.Quantity(k.Logs, "log"), k.File, words.Bytes(k.Bytes),
+		said = append(said, fmt.Sprintf("kept the %s of %s in %s (%s%s)", words.If(k.IsSetAside, "truncated segments", "end"), words.Quantity(k.Logs, "log"), k.File, words.Bytes(k.Bytes),
 			words.When(k.LeftOut > 0, "; less than the start can truncate for "+words.Quantity(k.LeftOut, "log"))))
 	}
 	switch {
@@ -189,8 +190,11 @@ func printPrestart(a *console.App, r *prestart.Result, o prestart.Options, args 
 	if o.Out != "" && len(r.Kept)+r.Unchanged > 0 {
 		said = append(said, "collect and recover do not look in "+o.Out+", so after an incident copy its files into a log directory first")
 	}
-	if len(r.Removed) > 0 {
-		said = append(said, "removed "+words.Count(len(r.Removed), "file that is", "files that are")+" no longer needed")
+	if needless := len(r.Removed) - r.Evicted; needless > 0 {
+		said = append(said, "removed "+words.Count(needless, "file that is", "files that are")+" no longer needed")
+	}
+	if r.Evicted > 0 {
+		said = append(said, "to make room, removed "+words.Quantity(r.Evicted, "old file")+" with records that were never committed")
 	}
 	if len(r.Shrunk) > 0 {
 		said = append(said, "shrank "+words.Quantity(len(r.Shrunk), "file")+" to what is still needed")

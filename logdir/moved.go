@@ -35,8 +35,7 @@ func (c *Case) AddMovedLog(b *Broker, m MovedLog, last func(*Partition) (bundle.
 	}
 	p := slices.MinFunc(dirs, func(a, b *Partition) int { return cmp.Compare(a.State, b.State) })
 	origin := &PrestartOrigin{LogEnd: &bundle.LogEnd{File: m.Folder, Partition: m.Partition, TopicID: m.TopicID}, Path: m.Folder, IsMoved: true, IsAside: m.IsAside}
-	end := &Partition{LogDir: p.LogDir, Topic: p.Topic, Partition: p.Partition, TopicID: p.TopicID, HasTopicID: p.HasTopicID,
-		State: p.State, Dir: p.Dir, Root: p.Root, HostPath: p.HostPath, Origin: origin}
+	end := newEnd(p, origin)
 	if err := c.listMoved(end, m); err != nil {
 		return false, err
 	}
@@ -76,4 +75,17 @@ func (c *Case) listMoved(end *Partition, m MovedLog) error {
 		end.Origin.Segments = append(end.Origin.Segments, bundle.EndSegment{Base: base, Size: file.Size, ModifiedUs: file.ModTime.UnixMicro()})
 	}
 	return nil
+}
+
+// AddRepairedEnd makes the end that a repair has left an entry of Prestart, if the directory still has that partition.
+// end.File is the path of the backup.
+func (d *LogDir) AddRepairedEnd(end *bundle.LogEnd) {
+	p, found := lists.Find(d.Partitions, func(p *Partition) bool { return p.Name() == end.Partition && p.State == Live })
+	if !found {
+		return
+	}
+	origin := &PrestartOrigin{LogEnd: end, Path: end.File}
+	end.File = filepath.Base(end.File)
+	p.Prestart = append(p.Prestart, newEnd(p, origin))
+	sortEnds(p)
 }

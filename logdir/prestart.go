@@ -180,7 +180,7 @@ func (d *discovery) attach(f prestartFile) {
 		})
 		if len(dirs) == 0 {
 			kept.kept = d.segmentsOf(origin, f.in.fsys)
-			if len(l.Segments) > 0 {
+			if len(l.Segments) > 0 || l.EndsBelowWatermark() {
 				d.addFormerEnd(home, origin, f.in.fsys)
 			}
 			continue
@@ -197,12 +197,16 @@ func (d *discovery) attach(f prestartFile) {
 	}
 }
 
-// addEnd returns the end of a log, and adds it to its directory unless another copy of the same file has done that.
-func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS) *Partition {
-	end := &Partition{
+func newEnd(p *Partition, origin *PrestartOrigin) *Partition {
+	return &Partition{
 		LogDir: p.LogDir, Topic: p.Topic, Partition: p.Partition, TopicID: p.TopicID, HasTopicID: p.HasTopicID,
 		State: p.State, Dir: p.Dir, Root: p.Root, HostPath: p.HostPath, Origin: origin,
 	}
+}
+
+// addEnd returns the end of a log, and adds it to its directory unless another copy of the same file has done that.
+func (d *discovery) addEnd(p *Partition, origin *PrestartOrigin, content rofs.FS) *Partition {
+	end := newEnd(p, origin)
 	if origin.Bundle == nil {
 		end.Collected = p.Collected
 	}

@@ -31,7 +31,7 @@ func (x *prestartFiles) add(p *model.Partition) {
 	}
 	for c := range p.ReadableCopies {
 		for _, end := range c.Log.Partition.Prestart {
-			if len(end.Segments) == 0 {
+			if len(end.Segments) == 0 && !end.Origin.Repaired {
 				x.isRead[keptLog{end.Origin.File, end.Origin.Partition}] = true
 			}
 		}

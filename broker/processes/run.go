@@ -67,5 +67,5 @@ func (r *Run) Left(end *bundle.LogEnd) bool {
 	if last := lists.LastOrNil(end.Segments); last != nil && writtenUs == 0 {
 		writtenUs = last.ModifiedUs
 	}
-	return r.Registered.TimeMs < writtenUs/1000 && writtenUs/1000 < r.Replaced.TimeMs
+	return end.IsFromStart() && r.Registered.TimeMs < writtenUs/1000 && writtenUs/1000 < r.Replaced.TimeMs
 }

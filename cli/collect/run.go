@@ -37,6 +37,7 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 		return err
 	}
 	defer c.Close()
+	input.AddLoweredWatermarks(c)
 	x := plan(ctx, c, opt)
 	header.Request, header.ZooKeeper = x.request(opt), len(x.zooKeeper) > 0
 	header.ListsEnds = !opt.Supplement && slices.ContainsFunc(x.jobs, func(j *job) bool { return len(j.Prestart) > 0 })

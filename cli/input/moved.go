@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/format/bundle"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/repair/apply"
 	"kafsck/replica/keptend"
@@ -19,10 +20,7 @@ func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string
 		}
 		return b.LastBatch, b.Size, err
 	}
-	for _, d := range c.LogDirs() {
-		if d.HostPath == "" || d.Collected != nil || d.Archived() {
-			continue
-		}
+	for _, d := range lists.Filter(c.LogDirs(), hasOwnBackups) {
 		logs, failures := apply.MovedLogs(d.HostPath)
 		c.Errors = append(c.Errors, failures...)
 		for _, m := range logs {
@@ -35,4 +33,20 @@ func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string
 			}
 		}
 	}
+}
+
+// AddLoweredWatermarks makes evidence of the high watermarks that kafsck repair has lowered. They are read like those that
+// kafsck prestart has kept.
+func AddLoweredWatermarks(c *logdir.Case) {
+	for _, d := range lists.Filter(c.LogDirs(), hasOwnBackups) {
+		ends, failures := apply.LoweredWatermarks(d.HostPath)
+		c.Errors = append(c.Errors, failures...)
+		for _, end := range ends {
+			d.AddRepairedEnd(end)
+		}
+	}
+}
+
+func hasOwnBackups(d *logdir.LogDir) bool {
+	return d.HostPath != "" && d.Collected == nil && !d.Archived()
 }

@@ -51,6 +51,7 @@ var passes = []pass{
 		batches: func(l *logEnd) wants { return l.since(l.outOfSyncMs - l.recentMs()) }},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.atRisk && l.Bytes() < minBytes }, bytes: minBytes},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.LastMinute }, lastMinute: true, batches: (*logEnd).lastMinute},
+	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return !l.isWanted() && l.mayBeShort() }, batches: (*logEnd).lastIfShort},
 	{risk: lackedByReplica, concerns: func(l *logEnd) bool { return l.unknown }, asMuchAsFits: true, bytes: unlimited},
 }
 
@@ -99,6 +100,15 @@ func (l *logEnd) recent() wants { return l.since(l.writtenMs - l.recentMs()) }
 // then, and one of them leads again, this start truncates the only copy.
 func (l *logEnd) lastMinute() wants {
 	return either(l.since(l.writtenMs-l.timing.Unflushed().UsualMs), func(b keptend.Batch) bool { return b.LastBatch == l.Last })
+}
+
+// lastIfShort wants the last batch of a log that nothing truncates, if the start lowers its high watermark. An only replica
+// has no other proof of that loss.
+func (l *logEnd) lastIfShort() wants {
+	if !l.EndsBelowWatermark() {
+		return nil
+	}
+	return func(b keptend.Batch) bool { return b.LastBatch == l.Last }
 }
 
 func either(a, b wants) wants {

@@ -20,9 +20,10 @@ import (
 	"kafsck/segment"
 )
 
-// keep writes a file for each folder, if the start can truncate a log whose end no earlier file has.
+// keep writes a file for each folder, if the start can truncate a log whose end no earlier file has. A file has each
+// partition once, so the segments that a truncation has set aside get further files.
 func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) {
-	if !slices.ContainsFunc(n.dirs, n.mayTruncateAny) {
+	if !slices.ContainsFunc(n.dirs, func(d *logDir) bool { return len(d.partitions) > 0 }) {
 		return
 	}
 	listings := r.list(reading, n, opt)
@@ -37,18 +38,25 @@ func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) 
 	room := newRoom(folders, opt.MaxBytes)
 	var logs []*logEnd
 	var outputs []*output
+	add := func(d listing, l *logEnd, file int) {
+		i := slices.IndexFunc(outputs, func(o *output) bool { return o.path == d.folder.path && o.number == file })
+		if i < 0 {
+			i = len(outputs)
+			outputs = append(outputs, n.newOutput(d, l, room, opt.Version))
+			outputs[i].number = file
+		}
+		l.out = outputs[i]
+		l.out.indexBytes += bytesPerLog + int64(len(l.Partition))
+		l.File = filepath.Base(l.out.name)
+		logs = append(logs, l)
+	}
 	for _, d := range listings {
 		for _, l := range n.logsOf(d, opt.Truncated) {
-			if len(outputs) == 0 || lists.Last(outputs).path != d.folder.path {
-				outputs = append(outputs, n.newOutput(d, l, room, opt.Version))
-			}
-			l.out = lists.Last(outputs)
-			l.out.indexBytes += bytesPerLog + int64(len(l.Partition))
-			l.File = filepath.Base(l.out.name)
-			logs = append(logs, l)
+			add(d, l, 0)
 		}
 	}
-	if !slices.ContainsFunc(logs, (*logEnd).isWanted) {
+	r.findSetAside(reading, n, listings, opt.Timeout/6, add)
+	if len(logs) == 0 {
 		return
 	}
 	isAnyAtRisk := slices.ContainsFunc(logs, func(l *logEnd) bool { return l.atRisk })
@@ -63,11 +71,24 @@ func (r *Result) keep(reading, finishing context.Context, n *node, opt Options) 
 	r.finishFiles(finishing, outputs, logs)
 }
 
-func (n *node) mayTruncateAny(d *logDir) bool {
-	return slices.ContainsFunc(d.partitions, func(p logdir.DirName) bool {
-		e := n.exposureOf(d, p.Topic, p.Partition)
-		return e.replicated || e.mayTruncate(d)
-	})
+// findSetAside passes the segments that truncations have left to add, with the number of their file.
+func (r *Result) findSetAside(ctx context.Context, n *node, listings []listing, timeout time.Duration, add func(listing, *logEnd, int)) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	isRenamed := func(s *logdir.Segment) bool { return s.Suffix == logdir.Deleted }
+	for _, d := range listings {
+		dirs := lists.Filter(slices.Collect(d.AllPartitions()), func(p *logdir.Partition) bool {
+			return p.State == logdir.Live && slices.ContainsFunc(p.Segments, isRenamed)
+		})
+		for _, done := range inParallel(ctx, dirs, func(p *logdir.Partition) ([]keptend.Segments, error) { return keptend.SetAside(ctx, p) }) {
+			if done.err != nil {
+				r.fail(done.item.Dir, fmt.Errorf("its .deleted segments were not kept: %w", segment.PlainCause(done.err)))
+			}
+			for i, segments := range done.value {
+				add(d, newSetAside(done.item, segments, n.timing), i+1)
+			}
+		}
+	}
 }
 
 // listing is a log directory with all its files, and the folder that gets the ends of its logs.
@@ -101,7 +122,7 @@ func (r *Result) list(ctx context.Context, n *node, opt Options) (list []listing
 	return list
 }
 
-// logsOf returns the logs that the start can truncate, and those of the coordinators.
+// logsOf returns the logs that the start can truncate or whose high watermark it can lower, and those of the coordinators.
 func (n *node) logsOf(d listing, truncated map[string]int64) (logs []*logEnd) {
 	for p := range d.AllPartitions() {
 		e := n.exposureOf(d.dir, p.Topic, p.Partition)
@@ -113,7 +134,10 @@ func (n *node) logsOf(d listing, truncated map[string]int64) (logs []*logEnd) {
 		if d.dir.clean {
 			l.Stop = bundle.CleanStop
 		}
-		mayBeKept := l.isWanted() || l.isCoordinator()
+		if d.dir.clean && !e.replicated && !e.unknown {
+			l.fallBackOnRecoveryPoint()
+		}
+		mayBeKept := l.isWanted() || l.isCoordinator() || l.mayBeShort()
 		if p.State == logdir.Live && l.hadRecords() && mayBeKept {
 			logs = append(logs, l)
 		}
@@ -153,38 +177,48 @@ type earlierEnd struct {
 // findEarlierEnds fills in logEnd.earlier. An end whose log has followed a leader since does not count, because its file
 // may be removed before this start has truncated the log.
 func (n *node) findEarlierEnds(logs []*logEnd, folders []*folder, hasMaxSize bool) {
-	byName := map[[3]string]*logEnd{}
+	byName := map[[3]string][]*logEnd{}
 	for _, l := range logs {
-		byName[[3]string{l.out.ends.Node, l.Partition, l.TopicID}] = l
+		lists.AppendAt(byName, [3]string{l.out.ends.Node, l.Partition, l.TopicID}, l)
 	}
 	history := keptend.NewHistory(n.metadata, logs[0].dir.LogDir.Broker.ID)
 	for _, f := range folders {
 		for _, file := range lists.Filter(f.earlier, func(e earlierFile) bool { return e.ends != nil }) {
 			for _, end := range file.ends.Logs {
-				l := byName[[3]string{file.ends.Node, end.Partition, end.TopicID}]
-				if l == nil || end.Shrunk || end.Grade != nil {
-					continue
-				}
-				if keptend.HasNewerEpoch(l.dir, end) || history.HasFollowed(file.ends, end) {
-					continue
-				}
-				e := earlierEnd{LogEnd: end, mayGrow: end.LeftOut != ""}
-				switch end.Limit {
-				case bundle.RoomLimit:
-					e.mayGrow = isClearlyMore(l.out.ends.Room, file.ends.Room)
-				case bundle.DefaultLimit:
-					e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, defaultBytes/2)
-				case bundle.MinuteLimit:
-					e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, minuteBytes)
-					if e.mayGrow { // the operator repeats the run to get the rest
-						l.out.room.forMinutes = unlimited
+				for _, l := range byName[[3]string{file.ends.Node, end.Partition, end.TopicID}] {
+					switch {
+					case l.SetAside && !l.lacksTruncated(end): // usually the end that was kept before the truncation
+						l.earlier = append(l.earlier, earlierEnd{LogEnd: &bundle.LogEnd{Last: end.Last, Segments: end.Segments, SetAside: true}})
+					case l.SetAside != end.SetAside || end.NoEpochsBelow != nil:
+					case l.SetAside || isStillTheEnd(l.dir, history, file.ends, end):
+						l.addEarlier(file.ends, end, hasMaxSize)
 					}
 				}
-				e.mayGrow = e.mayGrow || (end.LastMinute && l.atRisk) || l.lacksTruncated(end)
-				l.earlier = append(l.earlier, e)
 			}
 		}
 	}
+}
+
+func isStillTheEnd(dir *logdir.Partition, history keptend.History, file *bundle.Ends, end *bundle.LogEnd) bool {
+	wasReviewed := end.Shrunk || end.Grade != nil
+	return !wasReviewed && !keptend.HasNewerEpoch(dir, end) && !history.HasFollowed(file, end)
+}
+
+func (l *logEnd) addEarlier(file *bundle.Ends, end *bundle.LogEnd, hasMaxSize bool) {
+	e := earlierEnd{LogEnd: end, mayGrow: end.LeftOut != ""}
+	switch end.Limit {
+	case bundle.RoomLimit:
+		e.mayGrow = isClearlyMore(l.out.ends.Room, file.Room)
+	case bundle.DefaultLimit:
+		e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, defaultBytes/2)
+	case bundle.MinuteLimit:
+		e.mayGrow = hasMaxSize && isClearlyMore(l.out.ends.Room, minuteBytes)
+		if e.mayGrow { // the operator repeats the run to get the rest
+			l.out.room.forMinutes = unlimited
+		}
+	}
+	e.mayGrow = e.mayGrow || (end.LastMinute && l.atRisk) || l.lacksTruncated(end)
+	l.earlier = append(l.earlier, e)
 }
 
 // lacksTruncated reports whether an end begins after the offset from which the start is known to truncate.
@@ -218,7 +252,7 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 		isWorthIt[l.out] = isWorthIt[l.out] || l.addsRecords()
 	}
 	for _, l := range logs {
-		if l.EndsBelowWatermark() {
+		if l.EndsBelowWatermark() && !l.Unproved {
 			r.Short = append(r.Short, ShortLog{Partition: l.Partition, End: l.Last.End, HighWatermark: *l.HighWatermark})
 		}
 		hasEntry := len(l.Segments) > 0 || l.LeftOut != "" || l.addsRecords()
@@ -233,17 +267,13 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 		}
 		if isListed {
 			lists.AppendAt(listed, l.out, &l.LogEnd)
-		} else if l.shorter != nil && len(l.shorter.Segments) > 0 {
+		} else if l.shorter != nil && len(l.shorter.Segments) > 0 && !l.SetAside {
 			r.Unchanged++
 			r.noteFrom(l.shorter)
 		}
 	}
-	finish := func(o *output) (int64, error) {
-		if !isWorthIt[o] {
-			return o.finish(nil)
-		}
-		return o.finish(listed[o])
-	}
+	// A file without any batch is written too, because it tells the next verdict what was left out.
+	finish := func(o *output) (int64, error) { return o.finish(listed[o]) }
 	for _, done := range inParallel(ctx, outputs, finish) {
 		o := done.item
 		short := lists.Filter(listed[o], func(l *bundle.LogEnd) bool { return l.LeftOut != "" })
@@ -253,7 +283,7 @@ func (r *Result) finishFiles(ctx context.Context, outputs []*output, logs []*log
 		case isWorthIt[o]:
 			kept := lists.Filter(listed[o], func(l *bundle.LogEnd) bool { return len(l.Segments) > 0 })
 			r.noteFrom(kept...)
-			r.Kept = append(r.Kept, Kept{File: o.name, Logs: len(kept), Bytes: done.value, LeftOut: len(short)})
+			r.Kept = append(r.Kept, Kept{File: o.name, Logs: len(kept), Bytes: done.value, LeftOut: len(short), IsSetAside: o.number > 0})
 		case len(short) > 0:
 			r.fail(o.path, errors.New("nothing was kept of "+words.Quantity(len(short), "log")+": "+short[0].LeftOut))
 		}
@@ -264,7 +294,7 @@ func (r *Result) noteFrom(ends ...*bundle.LogEnd) {
 	if r.From == nil {
 		r.From = map[string]int64{}
 	}
-	for _, end := range ends {
+	for _, end := range lists.Without(ends, func(l *bundle.LogEnd) bool { return l.SetAside }) {
 		r.From[end.Partition] = end.Segments[0].Base
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/format/bundle"
 	"kafsck/format/internaltopic"
 	"kafsck/internal/lists"
@@ -79,6 +80,34 @@ func newLogEnd(p *logdir.Partition, e exposure, metadataMs int64) *logEnd {
 	}
 	l.reachedMs = l.writtenMs
 	return l
+}
+
+// newSetAside returns an end with all of some segments that a truncation has renamed.
+func newSetAside(p *logdir.Partition, segments keptend.Segments, timing clusterstate.Timing) *logEnd {
+	l := &logEnd{dir: p, source: segments, targetMs: never, atRisk: true, isTruncated: true, truncatedFrom: segments[0].BaseOffset}
+	l.exposure = exposure{aloneMs: never, outOfSyncMs: never, timing: timing}
+	l.LogEnd = bundle.LogEnd{Partition: p.Name(), SetAside: true, Fork: new(l.truncatedFrom)}
+	if p.HasTopicID {
+		l.TopicID = p.TopicID.String()
+	}
+	l.writtenMs = lists.Last(segments).Log.ModTime.UnixMilli()
+	l.reachedMs = l.writtenMs
+	return l
+}
+
+// fallBackOnRecoveryPoint replaces a high watermark that is missing. A clean stop leaves the recovery point at the log end.
+func (l *logEnd) fallBackOnRecoveryPoint() {
+	points := l.dir.LogDir.RecoveryPoints
+	if offset, ok := points.Line(l.dir); ok && l.HighWatermark == nil {
+		l.HighWatermark = &offset
+		l.CheckpointUs = points.File.ModTime.UnixMicro()
+		l.Unproved = true
+	}
+}
+
+// mayBeShort reports whether only the last batch can show that the log reaches its high watermark.
+func (l *logEnd) mayBeShort() bool {
+	return len(l.source) > 0 && l.HighWatermark != nil && *l.HighWatermark > lists.Last(l.source).BaseOffset
 }
 
 // hadRecords also holds for a log that a power cut has emptied, if its high watermark shows that.

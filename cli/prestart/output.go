@@ -28,6 +28,7 @@ const (
 type output struct {
 	*folder
 	name   string // its path
+	number int    // 0 for the ends of the logs; the further files of a folder have segments that were set aside
 	header []byte
 	owner  logdir.Owner
 	ends   bundle.Ends // without the logs
@@ -88,6 +89,9 @@ func (o *output) allocate(p pass, label bundle.Label, from, size int64, aligned 
 		return 0, errTimeout
 	}
 	if o.file == nil {
+		if err := o.room.take(o.fileSystem, passes[0], int64(len(o.header))+o.indexBytes); err != nil {
+			return 0, err
+		}
 		if err := o.create(); err != nil {
 			return 0, err
 		}
@@ -120,10 +124,7 @@ func (o *output) create() error {
 	if err != nil {
 		return err
 	}
-	if _, err = file.Write(o.header); err == nil {
-		err = o.room.take(o.fileSystem, passes[0], int64(len(o.header))+o.indexBytes)
-	}
-	if err != nil {
+	if _, err := file.Write(o.header); err != nil {
 		file.Discard()
 		return err
 	}
@@ -201,7 +202,7 @@ func (o *output) finish(logs []*bundle.LogEnd) (int64, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.closed = true
-	if o.file == nil && len(logs) > 0 { // their high watermarks are all that there is to keep
+	if o.file == nil && len(logs) > 0 { // the index alone is small, so no limit applies to it
 		if err := o.create(); err != nil {
 			return 0, err
 		}

@@ -157,7 +157,7 @@ func TestRecordedStarts(t *testing.T) {
 }
 
 // Each stage stands for the disks before a start, and the last one for those of the nightly run.
-func TestOrdinaryLifeLeavesNoFile(t *testing.T) {
+func TestOrdinaryLifeLeavesOnlyTheTailOfACompactedTopic(t *testing.T) {
 	top := t.TempDir()
 	dirsAt := func(stage string) []string {
 		node := "ordinary-kraft/" + stage + "/nodes/broker-1"
@@ -173,8 +173,11 @@ func TestOrdinaryLifeLeavesNoFile(t *testing.T) {
 	}
 	first := nightlyOn(t, last, at(futureMs))
 	r := nightlyOn(t, last, at(futureMs+30*dayMs))
-	if kept == 0 || len(first.Removed)+len(r.Removed) < kept || len(r.Earlier) > 0 {
-		t.Errorf("of %d files, %v stay after 30 days, want none", kept, r.Earlier)
+	if len(first.Removed)+len(r.Removed) < kept-1 || len(r.Earlier) != 1 || len(r.spare) != 1 {
+		t.Fatalf("of %d files, %v stay after 30 days, want one that may make room", kept, r.Earlier)
+	}
+	if logs := r.spare[0].ends.Logs; len(logs) != 1 || logs[0].Partition != "state-0" {
+		t.Errorf("it has %d logs, the first of which is %+v; want only state-0", len(logs), logs[0])
 	}
 }
 

@@ -41,7 +41,7 @@ func (r *Result) removeFiles(ctx context.Context, n *node, opt Options) {
 		}
 	}
 	for _, f := range files {
-		done := stays
+		var done fate
 		var err error
 		if c != nil && n.mayHaveStartedSince(f) {
 			done, err = await(ctx, func() (fate, error) { return n.reviewFile(ctx, c, f.path, opt) })
@@ -49,15 +49,19 @@ func (r *Result) removeFiles(ctx context.Context, n *node, opt Options) {
 		if err != nil && ctx.Err() == nil {
 			r.fail(f.path, err)
 		}
-		if done == shrunk {
+		if done.spare != nil && err == nil {
+			r.spare = append(r.spare, *done.spare)
+		}
+		if done.change == shrunk {
 			r.Shrunk = append(r.Shrunk, f.path)
 		}
-		if done == removed {
+		if done.change == removed {
 			r.Removed = append(r.Removed, f.path)
 		} else {
 			r.Earlier = append(r.Earlier, f.path)
 		}
 	}
+	r.evict(ctx, n, opt, 0)
 }
 
 // mayHaveStartedSince spares a crash loop the comparison of the logs.
@@ -91,11 +95,17 @@ func ownFile(c *logdir.Case, path string) *logdir.PrestartFile {
 	return nil
 }
 
-// fate is what a run has done to an earlier file.
-type fate int
+// fate is the result of the review of an earlier file.
+type fate struct {
+	change change
+	spare  *spareFile // nil unless the file may be removed to make room
+}
+
+// change is what a run has done to an earlier file.
+type change int
 
 const (
-	stays fate = iota
+	stays change = iota
 	shrunk
 	removed
 )
@@ -103,9 +113,10 @@ const (
 func (n *node) reviewFile(ctx context.Context, c *logdir.Case, path string, opt Options) (fate, error) {
 	f := ownFile(c, path)
 	if f == nil {
-		return stays, nil
+		return fate{}, nil
 	}
 	v := &review{file: f, history: keptend.NewHistory(n.metadata, c.Brokers[0].ID)}
+	v.history.Properties = opt.Properties
 	if s := clusterstate.NewTopicConfig(nil, opt.Properties, "").Get(clusterstate.MinISR); s.Origin == clusterstate.ServerProperties {
 		v.history.MinISR = int(s.Int())
 	}
@@ -113,18 +124,22 @@ func (n *node) reviewFile(ctx context.Context, c *logdir.Case, path string, opt 
 	v.compare(ctx)
 	v.grade(ctx, c, opt.grade)
 	if err := saveLostList(path, v); err != nil {
-		return stays, fmt.Errorf("it has lost records, but their list could not be written beside it: %w", segment.PlainCause(err))
+		return fate{}, fmt.Errorf("it has lost records, but their list could not be written beside it: %w", segment.PlainCause(err))
 	}
 	if v.onlyWaits() {
-		return stays, nil
+		return fate{}, nil
 	}
 	logs, unread := v.decide(ctx)
-	done, err := v.apply(ctx, path, logs)
+	change, err := v.apply(ctx, path, logs)
+	done := fate{change: change}
+	if gradedMs, isSpare := v.isSpare(); isSpare && change != removed {
+		done.spare = &spareFile{readEarlier(path), gradedMs}
+	}
 	return done, cmp.Or(err, unread)
 }
 
 // apply leaves only some entries in the file.
-func (v *review) apply(ctx context.Context, path string, logs []*bundle.LogEnd) (fate, error) {
+func (v *review) apply(ctx context.Context, path string, logs []*bundle.LogEnd) (change, error) {
 	if ctx.Err() != nil {
 		return stays, errTimeout
 	}

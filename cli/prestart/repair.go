@@ -85,7 +85,9 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 	if err != nil {
 		r.fail(n.dirs[0].path, fmt.Errorf("not repaired: %w", err))
 	}
+	var failures []error
 	for _, plan := range plans {
+		failures = append(failures, plan.err)
 		if plan.err == nil && len(plan.value.Actions) > 0 {
 			plan.value.Paths = []string{plan.item}
 			plan.err = r.apply(ctx, plan.value, opt)
@@ -96,6 +98,9 @@ func (r *Result) repair(ctx context.Context, n *node, opt Options) {
 			r.addRepaired(plan.value)
 		}
 	}
+	writing, cancel := context.WithTimeout(ctx, finishingTime)
+	defer cancel()
+	r.noteUnsafeLogs(writing, n, failures, opt)
 }
 
 // apply carries out the plan of one log directory. If the actions of a log fail their verification, it reports that log
@@ -191,7 +196,7 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 		}
 		if err := checkRemoteEpochs(p); err != nil {
 			dir := p.ReadableLive()[0].Log.Partition
-			plans = append(plans, outcome[string, *plan.Plan]{item: dir.HostPath, err: err})
+			plans = append(plans, outcome[string, *plan.Plan]{item: dir.HostPath, err: &unsafeLog{err, dir}})
 			unsafe = lists.AppendNew(unsafe, dirsNeededToServe(dir, c)...)
 		}
 	}})

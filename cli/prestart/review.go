@@ -12,7 +12,7 @@ import (
 	"kafsck/replica/keptend"
 )
 
-// holdTime is how long truncated batches stay after they were graded never committed or sent again, in case that is wrong.
+// holdTime is how long truncated batches stay at least after they were graded never committed or sent again, in case that is wrong.
 const holdTime = 30 * 24 * time.Hour
 
 // review decides what is still needed of one earlier file. The comparison with the logs decides what stays, and a grade
@@ -37,6 +37,8 @@ type reviewedEnd struct {
 	needsWatermark bool
 	// isNeedless is set if none of it is needed for its own sake.
 	isNeedless bool
+	// isSpare is set if it is needed only because its topic would still have records that an acks=1 producer may miss.
+	isSpare bool
 }
 
 // compare finds the state of each end, from a few of its batches.
@@ -147,6 +149,7 @@ func (v *review) shrink(ctx context.Context, e *reviewedEnd) (err error) {
 		}
 	}
 	isExplained := d.Missing == nil || (e.isHarmless && d.Missing.End > e.next.Grade.From)
+	e.isSpare = isExplained && v.isHeldLongEnough(e)
 	switch {
 	case e.state == keptend.Needless && d.Missing != nil: // the log is damaged, which the check reports
 	case e.state == keptend.Needless:
@@ -156,7 +159,7 @@ func (v *review) shrink(ctx context.Context, e *reviewedEnd) (err error) {
 		if d.Shared != nil {
 			e.keepFrom(d.Shared)
 		}
-	case isExplained && v.isHeldLongEnough(e):
+	case e.isSpare && !v.mayHaveLastCopy(e):
 		e.isNeedless = true
 	case d.Shared != nil && e.next.Fork != nil && d.Shared.End <= *e.next.Fork:
 		return e.keepFromFork(ctx, d.Shared)
@@ -171,6 +174,26 @@ func (v *review) isHeldLongEnough(e *reviewedEnd) bool {
 		return false
 	}
 	return !e.next.Grade.AssumesFlush && e.next.Grade.TimeMs <= v.earliestMs-holdTime.Milliseconds()
+}
+
+// mayHaveLastCopy reports whether a graded end may have acknowledged records that the topic would still have. The
+// coordinators acknowledge only what is committed.
+func (v *review) mayHaveLastCopy(e *reviewedEnd) bool {
+	g := e.next.Grade
+	name, _ := logdir.ParseDirName(e.kept.Partition)
+	mayBeAcknowledged := len(g.NeverCommitted) > 0 && !isOfCoordinator(name.Topic)
+	return mayBeAcknowledged && !v.history.WouldHaveExpired(e.kept, g.From, v.earliestMs-g.TimeMs)
+}
+
+// isSpare reports whether the file stays only for such records, and returns the time of their newest grade.
+func (v *review) isSpare() (gradedMs int64, isSpare bool) {
+	for _, e := range lists.Without(v.ends, func(e *reviewedEnd) bool { return e.isNeedless }) {
+		if !e.isSpare {
+			return 0, false
+		}
+		gradedMs = max(gradedMs, e.next.Grade.TimeMs)
+	}
+	return gradedMs, true
 }
 
 // keepFromFork keeps the last shared batch too, which shows that the truncation went no further.

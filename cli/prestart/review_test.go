@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/format/bundle"
 	"kafsck/incident"
 	"kafsck/incident/model"
@@ -29,7 +30,7 @@ const (
 )
 
 func at(ms int64) Options {
-	return Options{Timeout: time.Hour, now: time.UnixMilli(ms), grade: gradeTruncations}
+	return Options{Timeout: time.Hour, now: time.UnixMilli(ms), grade: gradeTruncations, Properties: []clusterstate.Properties{{}}}
 }
 
 func nightly(t *testing.T, dir string, opt Options) *Result {
@@ -251,8 +252,8 @@ func TestAGradeOutlivesTheMetadata(t *testing.T) {
 	if held, _ := lostRecords(t, after); held > 0 {
 		t.Errorf("%d records may be lost, want none", held)
 	}
-	if r := nightly(t, dir, at(futureMs+30*dayMs)); len(r.Removed) != 1 {
-		t.Errorf("after 30 days: %+v, want the file removed", r)
+	if r := nightly(t, dir, at(futureMs+30*dayMs)); len(r.Removed) != 0 || len(r.spare) != 1 {
+		t.Errorf("after 30 days: %+v, want a spare file, because nothing shows the topic's retention", r)
 	}
 }
 

@@ -109,6 +109,12 @@ func (r *room) take(fileSystem uint64, p pass, bytes int64) error {
 	return nil
 }
 
+// release gives back the space of an earlier file. A run may take half of it.
+func (r *room) release(fileSystem uint64, bytes int64) {
+	r.given += bytes / 2
+	r.byFileSystem[fileSystem] += bytes / 2
+}
+
 // charge counts bytes against the default limit. A negative number gives them back.
 func (r *room) charge(p pass, bytes int64, cloned bool) error {
 	r.mu.Lock()

@@ -48,6 +48,8 @@ type Result struct {
 	Shortfall    Shortfall
 	// Removed and Earlier are the files of earlier runs that were removed, and that stay. Shrunk are among the latter.
 	Removed, Earlier, Shrunk []string
+	// Evicted counts the removed files whose space was needed, although their topics would still have the records.
+	Evicted int
 	// Short are the logs that end below their high watermarks.
 	Short []ShortLog
 	// Repaired are the files that a repair has changed.
@@ -55,6 +57,8 @@ type Result struct {
 	// Returning are the records that those repairs make readable, although they may have been deleted.
 	Returning []plan.Effect
 	Errors    []logdir.PathError
+
+	spare []spareFile
 }
 
 // IsComplete reports whether the files have all records that are known to be at risk.
@@ -67,6 +71,8 @@ type Kept struct {
 	Bytes int64
 	// LeftOut counts the logs of which the file has less than the start can truncate.
 	LeftOut int
+	// IsSetAside is set if the file has segments that a truncation had renamed to .deleted.
+	IsSetAside bool
 }
 
 // ShortLog is a log that lacks the committed offsets [End, HighWatermark).
@@ -106,7 +112,7 @@ func Run(ctx context.Context, paths []string, opt Options) *Result {
 	if r.Running {
 		return r
 	}
-	r.keep(reading, finishing, n, opt)
+	r.keepWithinLimits(reading, finishing, n, opt)
 	if opt.Repair && len(n.dirs) > 0 {
 		r.repair(ctx, n, opt)
 	}

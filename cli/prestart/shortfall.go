@@ -20,6 +20,9 @@ type Shortfall struct {
 	Error string
 	// Bytes is what the next run has to write at least: what is kept of those logs, and what is known to be missing.
 	Bytes int64
+
+	// needsRoom is set if the earlier files count against the limit that was reached.
+	needsRoom bool
 }
 
 // FreeBytes returns the free space with which one run may write Bytes.
@@ -39,6 +42,7 @@ func (s *Shortfall) add(l *logEnd, kept *bundle.LogEnd) {
 	case kept.Limit == bundle.RoomLimit && l.out.room.isLimitedByFreeSpace(l.out.fileSystem):
 		cause = FreeSpace
 	}
+	s.needsRoom = s.needsRoom || kept.Limit == bundle.RoomLimit
 	s.Cause = max(s.Cause, cause)
 	s.Bytes += kept.Bytes() + l.missing()
 }

@@ -47,7 +47,7 @@ func savePartition(p *model.Partition, clusters []*model.Cluster, typed func(str
 	r := &saved.Results
 	r.Facts = verdict.FactsToStore(p)
 	r.Cluster, r.Copies, r.Ruling.LeaderCopy, r.Errors, r.Dirs, r.ServerLines = nil, nil, nil, nil, nil, nil
-	r.Metadata.Topic, r.Metadata.Part, r.Work = nil, nil, nil
+	r.Metadata.Topic, r.Metadata.Part, r.Work, r.Former = nil, nil, nil, nil
 	r.Divergences = slices.Clone(p.Divergences)
 	for i := range r.Divergences {
 		d := &r.Divergences[i]

@@ -61,6 +61,16 @@ type LogEnd struct {
 	Stop  Stop      `json:"stop,omitempty"`
 	// LastMinute is set if no more than that was wanted, because the broker stopped cleanly with all replicas in sync.
 	LastMinute bool `json:"lastMinute,omitempty"`
+	// SetAside is set for segments that an earlier truncation had renamed to .deleted. They were not the end of the log then.
+	SetAside bool `json:"setAside,omitempty"`
+	// NoEpochsBelow is the first local offset of a tiered log that lacked the epochs of its remote part. Such an entry has
+	// nothing else.
+	NoEpochsBelow *int64 `json:"noEpochsBelow,omitempty"`
+	// Repaired is set by a reader for an end that comes from the backup of a repair. It has no batches.
+	Repaired bool `json:"repaired,omitempty"`
+	// Unproved is set if HighWatermark comes from a recovery point or a producer snapshot. Those show that the offsets
+	// existed, but not that they were committed.
+	Unproved bool `json:"unproved,omitempty"`
 
 	// Fork is the lowest offset from which on a later run has seen the kept batches truncated.
 	Fork  *int64 `json:"fork,omitempty"`
@@ -90,6 +100,14 @@ const (
 	DefaultLimit SizeLimit = "default" // the default of --max-size
 	MinuteLimit  SizeLimit = "minute"  // that on the last minutes of the logs after a clean stop
 )
+
+// IsFromStart reports whether kafsck prestart saw the log end like this before a start.
+func (l *LogEnd) IsFromStart() bool { return !l.SetAside && !l.Repaired && l.NoEpochsBelow == nil }
+
+// IsUnkept reports whether none of the batches that the start could truncate were kept.
+func (l *LogEnd) IsUnkept() bool {
+	return len(l.Segments) == 0 && l.LeftOut != "" && !l.EndsBelowWatermark()
+}
 
 // Bytes returns the size of the kept batches.
 func (l *LogEnd) Bytes() (bytes int64) {
@@ -169,6 +187,8 @@ type LogNow struct {
 	OldAtWatermark   bool `json:"oldAtWatermark,omitempty"`
 	// NewAtWatermark is set if it has a later epoch there.
 	NewAtWatermark bool `json:"newAtWatermark,omitempty"`
+	// HasRemoteEpochs is set if its epochs now begin below LogEnd.NoEpochsBelow.
+	HasRemoteEpochs bool `json:"hasRemoteEpochs,omitempty"`
 	// Error says why the comparison failed.
 	Error string `json:"error,omitempty"`
 }

@@ -38,7 +38,7 @@ var recordCodes = []Code{
 		WhyNotRepaired: "the log is intact, and other records may have taken these offsets"},
 	{Code: finding.PrestartFileStays, Scope: ScopeLogDir, Severities: severities(note, warning), When: "a note if it waits only for unchanged or expired logs, and nothing suggests a loss, or stays as evidence; also during a recovery",
 		Meaning:        "A file of kafsck prestart is not removed, because nothing proves that the start has truncated no committed record of it.",
-		How:            "A log has no leader yet, or no new records with ZooKeeper. Retention, compaction or a reassignment came before the comparison. A log ended below its high watermark, or a later leader may not have flushed. The file is damaged, or is from another node.",
+		How:            "A log has no leader yet, or no new records with ZooKeeper. Retention, compaction or a reassignment came before the comparison. A log ended below its high watermark, or a later leader may not have flushed. An end could not be kept, or a tiered log lacked its remote epochs. The file is damaged, or is from another node.",
 		Kafka:          "Ignores the file. It takes space, and can hold records beyond a topic's retention.",
 		Do:             "Keep the file until the broker is in sync; a later run removes it once it has the proof. If it stays after that, kafsck dump shows its records. Delete it only if you do not need them.",
 		WhyNotRepaired: "the file may have the last copy of committed records"},

@@ -36,7 +36,7 @@ func ReportTruncated(p *model.Partition, c *model.Copy, losses []model.Loss) {
 	}
 	summary := " has truncated " + words.Quantity(kept, "record") + " that kafsck prestart kept before its start"
 	if len(losses[0].Copies) == 0 {
-		summary = " lacks records below a high watermark that kafsck prestart saw before a start"
+		summary = " lacks records below a high watermark that it had before a start or a repair"
 	}
 	addFinding(p, finding.TruncatedAtStart, severity, c.Broker.Name, c.Dir, "broker "+c.Broker.Name+summary, "")
 	addEvidence(p, evidence...)

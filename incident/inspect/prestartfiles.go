@@ -19,13 +19,14 @@ import (
 
 // whyFileStays has a place for the names of the logs.
 var whyFileStays = map[keptend.State]string{
-	keptend.Unchanged:  "%s: unchanged, and nothing shows that the broker has followed a leader since",
-	keptend.Short:      "%s: ended below the high watermark, and nothing proves that the broker has fetched those offsets again",
-	keptend.Unflushed:  "%s: led since by a broker that had begun a shutdown, and nothing proves that it had flushed its logs",
-	keptend.Expired:    "%s: the broker no longer has the records to compare, as after retention or compaction",
-	keptend.Unreadable: "%s: the comparison failed on a read error or damage",
-	keptend.Absent:     "%s: not among the broker's logs, and nothing proves that another broker has the records",
-	keptend.Suspect:    "%s: truncated, or led since by a broker that may have lacked committed records",
+	keptend.Unchanged:      "%s: unchanged, and nothing shows that the broker has followed a leader since",
+	keptend.Short:          "%s: ended below the high watermark, and nothing proves that the broker has fetched those offsets again",
+	keptend.Unflushed:      "%s: led since by a broker that had begun a shutdown, and nothing proves that it had flushed its logs",
+	keptend.Expired:        "%s: the broker no longer has the records to compare, as after retention or compaction",
+	keptend.Unreadable:     "%s: the comparison failed on a read error or damage",
+	keptend.Absent:         "%s: not among the broker's logs, and nothing proves that another broker has the records",
+	keptend.NoRemoteEpochs: "%s: lacked the epochs of the remote part, and a leader without them deletes the remote segments",
+	keptend.Suspect:        "%s: truncated, or led since by a broker that may have lacked committed records",
 }
 
 // prestartFiles names the files of kafsck prestart that no run removes. Those whose truncated records can be compared
@@ -114,7 +115,8 @@ func judgeEnds(inc *model.Inputs, cl *model.Cluster, history keptend.History, d 
 
 // isComparedWithLeader reports whether the search for losses judges a kept end against a running leader.
 func isComparedWithLeader(cl *model.Cluster, l *logdir.PrestartLog) bool {
-	if cl.Survey == nil || l.Dir == nil || l.Lost != nil {
+	isSearched := l.Dir != nil && l.Lost == nil && !l.IsUnkept() && l.NoEpochsBelow == nil
+	if cl.Survey == nil || !isSearched {
 		return false
 	}
 	state := cl.Survey.Partitions[l.Partition]
@@ -162,6 +164,10 @@ func describeWaiting(f *finding.Finding, waiting map[keptend.State][]string) {
 	if len(waiting[keptend.Short]) == logs {
 		f.Summary = path.Base(f.At.File) + " stays, because it shows that " + words.Quantity(logs, "log") + " lacked committed records before a start"
 	}
+	if unsafe := waiting[keptend.NoRemoteEpochs]; len(unsafe) > 0 {
+		f.Summary = path.Base(f.At.File) + " shows that the broker deletes the remote segments of " + words.Few(unsafe, 3) + " if it leads, or has done so"
+		f.Next = "If it has not led since, repair leader-epoch-checkpoint first. Otherwise check with kafka-get-offsets.sh where that log begins, and then delete the file."
+	}
 }
 
 // isKnown reports whether a file of --known lists lost records of a kept end, in the epoch of its last batch.
@@ -171,6 +177,9 @@ func isKnown(files []*knownfile.Partition, l *bundle.LogEnd) bool {
 			return false
 		}
 		hasEpoch := slices.Contains(r.Epochs, l.Last.Epoch) || l.Last.Epoch < 0
+		if len(l.Segments) == 0 {
+			return hasEpoch && *r.From < l.Last.End
+		}
 		return hasEpoch && *r.From < l.Last.End && l.Segments[0].Base < *r.To
 	}
 	return slices.ContainsFunc(files, func(f *knownfile.Partition) bool { return !f.OnlyGone && slices.ContainsFunc(f.Ranges, isInEnd) })

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/epoch"
 	"kafsck/format/kraft"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
@@ -19,12 +20,15 @@ import (
 type shortLog struct {
 	own            *model.Copy // the broker's replica as it is now
 	isKept         bool
+	isRepaired     bool // the backup of a repair shows it, and no file of prestart
+	isUnproved     bool // as in bundle.LogEnd
 	end, watermark int64
 	mayBeOutdated  bool // the high watermark may be from before a truncation
 	// The missing records are from the epochs between that of the last batch and the latest one in leader-epoch-checkpoint.
 	lastEpoch, latestEpoch int32
 	hasEpochFile           bool
 	latestFrom             *int64 // where latestEpoch began; nil unless the high watermark is known to be from that epoch
+	possiblyFrom           *int64 // the same, if the high watermark may be from that epoch or from an earlier one
 	source                 string
 	commitment.FileTime
 }
@@ -53,14 +57,41 @@ func shortBefore(p *model.Partition, c *model.Copy) (list []*shortLog) {
 		if len(p.Changes) > 0 && isCreation(&p.Changes[0]) && writtenMs < p.Changes[0].TimeMs {
 			continue
 		}
-		s := &shortLog{own: c, isKept: true, end: kept.Last.End, watermark: *kept.HighWatermark, source: kept.Path,
+		s := &shortLog{own: c, isKept: true, isRepaired: kept.Repaired, end: kept.Last.End, watermark: *kept.HighWatermark, source: kept.Path,
 			FileTime: commitment.FileTime{WrittenMs: writtenMs, Dated: true, Began: epochsBegan(p, c)}}
 		s.setEpochs(kept.Last.Epoch, kept.LatestEpoch)
+		if s.isUnproved = kept.Unproved; s.isUnproved && !s.wasOnlyReplica(p) {
+			continue // every failover truncates such offsets
+		}
 		s.mayBeOutdated = s.wasKeptBefore() || s.precedesReturn(p)
-		if beganMs, isDated := s.Began[s.latestEpoch]; isDated && beganMs < writtenMs && s.provesRecords() {
+		switch beganMs, isDated := s.Began[s.latestEpoch]; {
+		case isDated && beganMs < writtenMs && s.provesRecords():
 			s.latestFrom = kept.LatestFrom
+		case !isDated || s.fetchedInLatestEpoch(p):
+			s.possiblyFrom = kept.LatestFrom
 		}
 		list = append(list, s)
+	}
+	return list
+}
+
+// fetchedInLatestEpoch reports whether another broker led in that epoch. A follower enters an epoch in its checkpoint only
+// with the first batch, so that batch existed, however old the high watermark is.
+func (s *shortLog) fetchedInLatestEpoch(p *model.Partition) bool {
+	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
+		return c.LeaderEpoch == s.latestEpoch && c.Leader >= 0 && !s.own.Broker.Is(c.Leader)
+	})
+}
+
+// withKeptEnds returns the replicas whose brokers may have seen them short, also those that a reassignment has removed since.
+func withKeptEnds(p *model.Partition) (list []*model.Copy) {
+	for c := range p.ReadableCopies {
+		if c.State == replica.Live || c.State == replica.Delete {
+			list = append(list, c)
+		}
+	}
+	for _, m := range p.Former {
+		list = append(list, &model.Copy{Broker: p.Cluster.BrokerRefs[m.Broker], Log: &replica.Log{Source: replica.Source{Partition: m.Dir}}})
 	}
 	return list
 }
@@ -115,7 +146,7 @@ func shortLogWitnesses(p *model.Partition, holders []*model.Copy) (witnesses com
 }
 
 // provesRecords reports whether the high watermark says in which epoch its offsets were committed.
-func (s *shortLog) provesRecords() bool { return s.hasEpochFile && !s.mayBeOutdated }
+func (s *shortLog) provesRecords() bool { return s.hasEpochFile && !s.mayBeOutdated && !s.isUnproved }
 
 // isRedundantTo reports whether a copy proves all the missing records by its own high watermark.
 func (s *shortLog) isRedundantTo(c *model.Copy) bool {
@@ -143,10 +174,7 @@ func (s *shortLog) forkIn(p *model.Partition, log *model.Copy) (offset int64, is
 // were fetched again, and those of the losses in held.
 func beyondKeptEnds(p *model.Partition, leader *model.Copy, held []model.Loss) (out []model.Loss, err error) {
 	var sources []*shortLog // of each loss in out
-	for c := range p.ReadableCopies {
-		if c.State != replica.Live && c.State != replica.Delete { // a reassignment may have followed the start
-			continue
-		}
+	for _, c := range withKeptEnds(p) {
 		for _, s := range shortBefore(p, c) {
 			more, err := s.traces(p, leader, held)
 			if err != nil {
@@ -186,10 +214,18 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 	isSettled := isFork || s.ledOn(p) || isFinalEnd(p, leader)
 	proof := commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: s.source,
 		Claim: fmt.Sprintf("before a start, the log of broker %s ended at %d, below its high watermark %d", s.own.Broker.Name, s.end, s.watermark)}
+	if s.isRepaired {
+		proof.Claim = fmt.Sprintf("a repair ended the log of broker %s at %d, below its high watermark %d", s.own.Broker.Name, s.end, s.watermark)
+	}
+	doubt := proof
+	doubt.Says = commitment.Unknown
+	doubt.Claim += ", which may be from before its last truncation"
 	switch {
-	case isSettled && s.mayBeOutdated:
+	case s.isUnproved:
 		proof.Says = commitment.Unknown
-		proof.Claim += ", which may be from before its last truncation"
+		proof.Claim = fmt.Sprintf("before a start or a repair, the log of broker %s ended at %d, although its other files reached offset %d", s.own.Broker.Name, s.end, s.watermark)
+	case isSettled && s.mayBeOutdated:
+		proof = doubt
 	case reused < fork && !s.ledOn(p):
 		proof.Says = commitment.Unknown
 		proof.Claim += "; by their timestamps, the records that now have these offsets are newer"
@@ -201,13 +237,22 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 	default:
 		return nil, nil
 	}
-	for _, gone := range spans.Gaps(s.inCopies(p, reused, held), max(s.end, p.ExtentOf(leader).Recorded), s.watermark) {
-		t := trace(gone.From, gone.To, model.CauseUnknown, proof)
-		if s.latestEpoch >= 0 {
-			t.Epochs = []int32{s.latestEpoch}
-			t.Cause, t.Election = traceCause(p, leader, gone.From, s.latestEpoch)
+	add := func(list []replica.Span, e commitment.Evidence) {
+		for _, gone := range list {
+			t := trace(gone.From, gone.To, model.CauseUnknown, e)
+			if s.latestEpoch >= 0 {
+				t.Epochs = []int32{s.latestEpoch}
+				t.Cause, t.Election = traceCause(p, leader, gone.From, s.latestEpoch)
+			}
+			out = append(out, t)
 		}
-		out = append(out, t)
+	}
+	from := max(s.end, p.ExtentOf(leader).Recorded)
+	gone := spans.Gaps(s.inCopies(p, reused, held, s.latestFrom), from, s.watermark)
+	add(gone, proof)
+	if s.possiblyFrom != nil && isSettled {
+		add(spans.Gaps(spans.Merge(append(s.inCopies(p, reused, held, s.possiblyFrom), gone...)), from, s.watermark), doubt)
+		Sort(out)
 	}
 	return out, nil
 }
@@ -219,14 +264,14 @@ func isFinalEnd(p *model.Partition, log *model.Copy) bool {
 	}
 	last := p.Metadata.Last()
 	if last == nil || p.Stale || last.Leader < 0 {
-		return log.End == model.EndFinal && len(p.Live()) > 1
+		return log.End == model.EndFinal && (len(p.Live()) > 1 || (!p.Stale && p.HasAllReplicas()))
 	}
 	return log.End == model.EndFinal && (log.Broker.Is(last.Leader) || p.PendingCrash() != nil)
 }
 
 // inCopies returns the offsets at which some copy may have the missing records. From the offset reused on, an equal epoch
-// does not show that.
-func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss) (list []replica.Span) {
+// does not show that. From latestFrom on, the records are of the latest epoch.
+func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss, latestFrom *int64) (list []replica.Span) {
 	copies := slices.Collect(p.ReadableCopies)
 	if outline := p.Ruling.Outline; outline != nil {
 		copies = append(copies, outline)
@@ -237,9 +282,9 @@ func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss)
 			from = max(from, model.StartOrLogEnd(c, s.lastEpoch))
 		}
 		to, _ := s.forkIn(p, c)
-		to = min(to, max(reused, s.continuesUpTo(c)))
-		if s.latestFrom != nil && c.Log.LatestEpoch() < s.latestEpoch { // from there on, this copy has another fork
-			to = min(to, *s.latestFrom)
+		to = min(to, startOfCleanedEpoch(p, c, to), max(reused, s.continuesUpTo(c)))
+		if latestFrom != nil && c.Log.LatestEpoch() < s.latestEpoch { // from there on, this copy has another fork
+			to = min(to, *latestFrom)
 		}
 		if from < to {
 			list = append(list, replica.Span{From: from, To: to})
@@ -251,6 +296,19 @@ func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss)
 		}
 	}
 	return spans.Merge(list)
+}
+
+// startOfCleanedEpoch returns where the epoch that begins at an offset of a copy really began. A follower that has fetched a
+// compacted log enters it only at the first batch that the cleaner has left.
+func startOfCleanedEpoch(p *model.Partition, c *model.Copy, offset int64) int64 {
+	e := c.EpochAt(offset)
+	for other := range p.ReadableCopies {
+		entry, found := lists.Find(other.Log.Credible(), func(x epoch.Entry) bool { return x.Epoch == e })
+		if found && entry.StartOffset < offset && !hasHistoryIn(c, e, entry.StartOffset, offset) {
+			offset = entry.StartOffset
+		}
+	}
+	return offset
 }
 
 // continuesUpTo returns the offset up to which the short log had the records of a copy that kafsck prestart kept at an earlier
@@ -305,7 +363,7 @@ func (s *shortLog) ledOn(p *model.Partition) bool {
 // reusedFrom returns the first offset below to that a log has given to a new record of the same epoch, or math.MaxInt64.
 // Where a fetch or a repair can have brought the records back, only the timestamps show that.
 func (s *shortLog) reusedFrom(p *model.Partition, log *model.Copy, to int64) (int64, error) {
-	if s.wasOnlyReplica(p) {
+	if s.wasOnlyReplica(p) && !s.isRepaired { // after a repair, the steps ask for the records from a backup
 		return s.end, nil
 	}
 	ledOn := s.ledOn(p)

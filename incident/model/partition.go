@@ -183,6 +183,8 @@ type Partition struct {
 
 	// Dirs lists the partition's directories among the inputs.
 	Dirs []ReplicaDir
+	// Former has the brokers that no longer have a directory, but a file of kafsck prestart with its end.
+	Former []ReplicaDir
 	// Metadata is the partition's entry in the cluster state.
 	Metadata PartitionMetadata
 	// ServerLines are the lines in the server logs that mention the partition, in order.

@@ -83,6 +83,8 @@ type OwnLog struct {
 	// IsShort is set if a file shows that it has lost its end, whatever else is wrong. IsTorn is set if it ends in a part of a
 	// batch or in unexplained zeros, so that it may have.
 	IsShort, IsTorn bool
+	// IsCutByRepair is set if it still ends where a repair has left it, below its earlier high watermark.
+	IsCutByRepair bool `cbor:",omitempty"`
 	// MayLackMarker is set if a short log ends in an open transaction.
 	MayLackMarker bool
 	// These are those of its Copy.
@@ -109,6 +111,8 @@ type OwnLog struct {
 	UnreadISR []int32
 	// TruncatedFiles are the names of the .deleted segments that a truncation has left. The start removes them.
 	TruncatedFiles []string `cbor:",omitempty"`
+	// AreTruncatedLeftOut is set if kafsck prestart has tried to keep those files, and could not.
+	AreTruncatedLeftOut bool `cbor:",omitempty"`
 }
 
 // KeptEnds counts the ends of logs that kafsck prestart has kept, by what the start has done to them.

@@ -153,7 +153,7 @@ func Read(ctx context.Context, inc *model.Inputs, g *PartitionDirs, tap Tap) *mo
 }
 
 func readOnce(ctx context.Context, inc *model.Inputs, g *PartitionDirs, tap Tap) *model.Partition {
-	p := &model.Partition{Name: g.name, Topic: g.topic, Number: g.Number, TopicID: g.Ref().TopicID, Cluster: g.Cluster, Dirs: g.dirs, Work: model.NewWork(inc.Options)}
+	p := &model.Partition{Name: g.name, Topic: g.topic, Number: g.Number, TopicID: g.Ref().TopicID, Cluster: g.Cluster, Dirs: g.dirs, Former: g.former, Work: model.NewWork(inc.Options)}
 	p.Assumed = len(g.dirs) > 0 && g.Key().Assumed
 	p.Metadata = lookUpMetadata(g, p)
 	p.Removal, p.NameTaken = g.removal()

@@ -2,7 +2,9 @@ package rejoin
 
 import (
 	"context"
+	"slices"
 
+	"kafsck/format/bundle"
 	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/replica/keptend"
@@ -21,7 +23,8 @@ func LastStart(ctx context.Context, cl *model.Cluster, b *logdir.Broker) (ends m
 		var newest *logdir.PrestartFile
 		for _, f := range d.PrestartFiles {
 			isOwn := f.Ends.Node == b.PrestartName() && !f.Ends.Damaged
-			if isOwn && (newest == nil || writtenMs(f) >= writtenMs(newest)) {
+			isOfEnds := !slices.ContainsFunc(f.Ends.Logs, func(l *bundle.LogEnd) bool { return !l.IsFromStart() })
+			if isOwn && isOfEnds && (newest == nil || writtenMs(f) >= writtenMs(newest)) {
 				newest = f
 			}
 		}

@@ -7,12 +7,14 @@ import (
 	"strings"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/format/bundle"
 	"kafsck/format/kraft"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/needs"
 	"kafsck/internal/lists"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -45,11 +47,15 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	x.DropsRecords = c.DropsRecords
 	_, x.IsCleaned = dir.LogDir.CleanerOffsets.Line(dir)
 	x.TruncatedFiles = truncatedFiles(p, c)
+	x.AreTruncatedLeftOut = slices.ContainsFunc(dir.Prestart, func(end *logdir.Partition) bool { return end.Origin.SetAside && end.Origin.LeftOut != "" })
 	addMembers(&x, p)
 	own := findingsOf(p, c)
 	addFindings(&x, own)
 	// If the directory may be a hot copy, no finding says so. But the steps start the disk as they see it.
 	x.IsShort = x.IsShort || c.Log.EndsBelowHighWatermark()
+	x.IsCutByRepair = slices.ContainsFunc(dir.Prestart, func(end *logdir.Partition) bool {
+		return end.Origin.Repaired && end.Origin.Last.End == c.Log.LogEndOffset
+	})
 	x.MayLackMarker = x.IsShort && c.Log.Txns != nil && len(c.Log.Txns.Open) > 0
 	if x.IsShort || (x.AtStart != model.FindsIntact && x.AtStart != model.Misreads) {
 		x.UnreadISR = model.UnreadISR(p)
@@ -69,7 +75,8 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	return x
 }
 
-// truncatedFiles returns the .deleted segments beside a log that are not from retention or the cleaner.
+// truncatedFiles returns the .deleted segments beside a log that are not from retention or the cleaner, and that no file of
+// kafsck prestart has.
 func truncatedFiles(p *model.Partition, own *model.Copy) (names []string) {
 	for c := range p.ReadableCopies {
 		if c.State != replica.Deleted || c.Dir != own.Dir {
@@ -77,12 +84,22 @@ func truncatedFiles(p *model.Partition, own *model.Copy) (names []string) {
 		}
 		for _, s := range c.Log.Segments {
 			e := c.Log.Lineage.At(s.BaseOffset)
-			if e >= 0 && model.IsLeftByTruncation(p, c, s.BaseOffset, e) {
+			if e >= 0 && model.IsLeftByTruncation(p, c, s.BaseOffset, e) && !isKept(own, s) {
 				names = append(names, s.Log.Name)
 			}
 		}
 	}
 	return names
+}
+
+// isKept reports whether kafsck prestart has kept all of a renamed segment.
+func isKept(own *model.Copy, s *logdir.Segment) bool {
+	isSame := func(kept bundle.EndSegment) bool {
+		return kept.Base == s.BaseOffset && kept.Size == s.Log.Size && kept.ModifiedUs == s.Log.ModTime.UnixMicro()
+	}
+	return slices.ContainsFunc(own.Log.Partition.Prestart, func(end *logdir.Partition) bool {
+		return end.Origin.LeftOut == "" && slices.ContainsFunc(end.Origin.Segments, isSame)
+	})
 }
 
 // addMembers adds what the ISR and the ELR say about a replica.

@@ -137,7 +137,11 @@ func Compare(ctx context.Context, k *logdir.PrestartLog) *bundle.LogNow {
 	if k.End == nil {
 		return k.Now
 	}
-	isEmpty := len(k.Segments) == 0 && !k.EndsBelowWatermark()
+	if below := k.NoEpochsBelow; below != nil {
+		epochs := EpochsOf(k.Dir)
+		return &bundle.LogNow{HasRemoteEpochs: len(epochs) > 0 && epochs[0].StartOffset < *below}
+	}
+	isEmpty := len(k.Segments) == 0 && !k.EndsBelowWatermark() && !hasOnlyLast(k.LogEnd)
 	if k.Dir.State != logdir.Live || isEmpty {
 		return nil
 	}
@@ -157,6 +161,9 @@ func Compare(ctx context.Context, k *logdir.PrestartLog) *bundle.LogNow {
 	}
 	return now
 }
+
+// hasOnlyLast reports whether an end identifies the last batch of its log, although none of its batches were kept.
+func hasOnlyLast(l *bundle.LogEnd) bool { return l.IsUnkept() && l.LastBytes > 0 }
 
 // reread returns a checkpoint as it is now, or else as it was. f may be nil.
 func reread(f *logdir.CheckpointFile) *logdir.CheckpointFile {
@@ -186,7 +193,7 @@ func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.Lo
 	if err != nil {
 		return nil, err
 	}
-	if len(k.Segments) == 0 {
+	if len(k.Segments) == 0 && !hasOnlyLast(k.LogEnd) {
 		now.Expired = l.start > k.Last.End
 		return now, nil
 	}
@@ -206,6 +213,10 @@ func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.Lo
 			return false
 		})
 	case truncated:
+		if len(k.Segments) == 0 {
+			now.Fork = new(k.Last.End - 1)
+			break
+		}
 		first, err := l.firstTruncated(ctx, k.End.Segments)
 		if err != nil {
 			return nil, err

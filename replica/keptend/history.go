@@ -20,6 +20,8 @@ const settlingTime = time.Minute
 type History struct {
 	// MinISR is the min.insync.replicas in the node's server.properties, or 0.
 	MinISR int
+	// Properties are the node's server.properties, if they were given.
+	Properties []clusterstate.Properties
 
 	log      *kraft.Log
 	state    *clusterstate.State
@@ -49,10 +51,12 @@ type partitionHistory struct {
 	last    bundle.LastBatch
 	changes []kraft.Change
 	deleted bool
+	// isSetAside is set if the node had already left the history of these batches when they were kept.
+	isSetAside bool
 }
 
 func (h History) of(file *bundle.Ends, l *bundle.LogEnd) partitionHistory {
-	p := partitionHistory{History: h, file: file, last: l.Last}
+	p := partitionHistory{History: h, file: file, last: l.Last, isSetAside: l.SetAside}
 	t := h.topics[l.TopicID]
 	if t == nil || file.MetadataOffset < 0 || file.MetadataOffset > h.log.EndOffset {
 		return p
@@ -170,6 +174,9 @@ func (p partitionHistory) lastAgreement() int {
 	for i, c := range p.changes {
 		// Metadata that were rebuilt use the same offsets again, but at a later time.
 		if c.Offset >= p.file.MetadataOffset || (p.file.MetadataMs > 0 && c.TimeMs > p.file.MetadataMs) {
+			break
+		}
+		if p.isSetAside && c.LeaderEpoch > p.last.Epoch {
 			break
 		}
 		hasJoined := slices.Contains(c.ISR, p.node) && (i == 0 || !slices.Contains(p.changes[i-1].ISR, p.node))

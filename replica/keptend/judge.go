@@ -1,6 +1,7 @@
 package keptend
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/broker/clusterstate"
@@ -32,6 +33,8 @@ const (
 	Unreadable
 	// Absent: the node has no such log, and nothing proves that another one has taken over its records.
 	Absent
+	// NoRemoteEpochs: the log lacked the epochs of its remote part, and has not got them since.
+	NoRemoteEpochs
 	// Suspect: it cannot be judged, and a truncation or a leader that may have lacked records suggests a loss.
 	Suspect
 	// Lost: it has truncated records that the search for losses can no longer find.
@@ -45,6 +48,10 @@ func (h History) Judge(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) 
 	switch {
 	case now != nil && now.Error != "":
 		return Unreadable
+	case l.NoEpochsBelow != nil && !p.deleted && (now == nil || !now.HasRemoteEpochs):
+		return NoRemoteEpochs
+	case l.IsUnkept():
+		return p.judgeUnkept(l, now)
 	case len(l.Segments) == 0:
 		return Needless
 	case l.Shrunk && isUntruncated: // an earlier run has proved that, and has left these batches as evidence
@@ -52,7 +59,7 @@ func (h History) Judge(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) 
 	case now == nil:
 		return p.judgeAbsent(l)
 	}
-	hadFollowed := l.Shrunk || l.Grade != nil
+	hadFollowed := l.Shrunk || l.Grade != nil || l.SetAside
 	hasFollowed := hadFollowed || now.Grown || now.NewerEpoch || h.HasFollowed(file, l)
 	switch {
 	case hasFollowed && now.SameLast:
@@ -80,6 +87,28 @@ func (h History) Judge(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) 
 	case hasFollowed && complete && areAfterShutdowns(takeovers):
 		return p.judgeByElections(l, now)
 	case !isUntruncated || p.hasOtherLeader(takeovers):
+		return Suspect
+	case now.Expired:
+		return Expired
+	}
+	return Unchanged
+}
+
+// judgeUnkept decides on an end for whose batches there was no room or no time. Its entry is the only sign of what a start
+// has truncated.
+func (p partitionHistory) judgeUnkept(l *bundle.LogEnd, now *bundle.LogNow) State {
+	now = cmp.Or(now, new(bundle.LogNow))
+	hasMovedOn := l.SetAside || now.Grown || now.NewerEpoch
+	hasFollowed := hasMovedOn || p.HasFollowed(p.file, l) || p.hasLeft()
+	takeovers, complete := p.takeoversSince()
+	switch {
+	case hasFollowed && now.SameLast:
+		return Needless
+	case hasFollowed && p.hasOtherLeader(takeovers):
+		return Suspect
+	case hasFollowed && complete:
+		return Needless
+	case ForkOf(l, now) != nil:
 		return Suspect
 	case now.Expired:
 		return Expired

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
+	"kafsck/logdir"
 	"kafsck/verdict"
 )
 
@@ -143,7 +144,7 @@ func keepingLessons(p *model.Partition, l *model.Loss, atStart lesson) []lesson 
 
 func hasPrestartFile(cl *model.Cluster) bool {
 	for dir := range cl.AllPartitions() {
-		if len(dir.Prestart) > 0 {
+		if slices.ContainsFunc(dir.Prestart, func(end *logdir.Partition) bool { return !end.Origin.Repaired }) {
 			return true
 		}
 	}

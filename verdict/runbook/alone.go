@@ -107,14 +107,36 @@ func (r *runbook) startOnlyNode() {
 		return
 	}
 	if r.restores() {
+		r.keepProofOfLoss("Keep")
 		r.addStart(r.toStart, "Start %s.", r.nodes(r.toStart))
 		r.restore()
 		return
 	}
 	lostRecords := r.Case.Missing().Partitions > 0
 	lacksRecords := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart == model.KeepsHole || x.EndsEarly() })
-	r.addStart(r.toStart, "%s %s.", words.If(lostRecords || lacksRecords, "If a backup has what is missing, put it back and run this again. Otherwise start", "Start"), r.nodes(r.toStart))
+	const unlessPutBack = "If a backup has what is missing, put it back and run this again. Otherwise "
+	hasOfferedBackup := r.keepProofOfLoss(unlessPutBack + "keep")
+	r.addStart(r.toStart, "%s %s.", words.If((lostRecords || lacksRecords) && !hasOfferedBackup, unlessPutBack+"start", "Start"), r.nodes(r.toStart))
 	r.adviseAfterLoss(lostRecords)
+}
+
+// keepProofOfLoss adds kafsck prestart if the start lowers a high watermark, and reports whether it does. The backup of a
+// repair keeps those that it has lowered.
+func (r *runbook) keepProofOfLoss(opening string) bool {
+	isLowered := func(name string) bool {
+		return r.Planned != nil && slices.ContainsFunc(r.Planned.Plan.Actions, func(a plan.Action) bool {
+			keepsProof := a.Committed != nil || a.HasEffect(plan.ProofRemoved)
+			return a.Partition == name && keepsProof && a.Carried()
+		})
+	}
+	if !slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.IsShort && !isLowered(x.Name) }) {
+		return false
+	}
+	s := r.add(steps.Keep, "keep the proof of the loss", r.toStart, "%s the proof of the loss, which the start overwrites.", opening)
+	s.GoOn(r.explainOwnDirs())
+	s.Command = OnPaths(r.ownDirs()...)("prestart")
+	s.OnBroker = true
+	return true
 }
 
 // adviseAfterLoss adds what follows the start of a log that no replica completes.

@@ -62,8 +62,8 @@ func (r *runbook) addInLogDir(b model.BrokerRef, title, text, dir string, usesAs
 	return s
 }
 
-// copyTruncated adds the copy of the .deleted files that a truncation has left. One disk cannot show whether those records were
-// committed. A log that is moved aside takes them along, and the cluster's answer leads to an export of what is lost.
+// copyTruncated adds the copy of the .deleted files that a truncation has left, in case kafsck prestart cannot keep them. One disk
+// cannot show whether those records were committed. A log that is moved aside takes them along, and the cluster's answer leads to an export of what is lost.
 func (r *runbook) copyTruncated(b model.BrokerRef) {
 	const folder = "ASIDE/truncated"
 	if r.hasAnswer() {
@@ -80,9 +80,11 @@ func (r *runbook) copyTruncated(b model.BrokerRef) {
 				command = append(command, x.Name+"/"+name)
 			}
 		}
-		text := "Copy the segments that Kafka has truncated from " + fewLogs(logs) + ". The start removes them, and they can be the last copy of records. " +
+		isNeeded := !r.list.Has(steps.Keep) || slices.ContainsFunc(logs, func(x verdict.OwnLog) bool { return x.AreTruncatedLeftOut })
+		text := words.If(isNeeded, "Copy", "Only if prestart could not keep everything, copy") + " the segments that Kafka has truncated from " + fewLogs(logs) + ". The start removes them, and they can be the last copy of records. " +
 			"kafsck dump --records shows them. If Kafka has already removed them, go on."
 		s := r.addInLogDir(b, "copy the truncated segments", text, dir, true)
+		s.Optional = !isNeeded
 		s.Command = withFolder(folder, "cd "+visible.Word(r.pathOfLogDir(dir))+" && "+visible.Command(append(command, folder)...))
 	}
 }

@@ -76,7 +76,8 @@ func (r *facts) hasPlainDirectories() bool {
 // needsWayBack reports whether the one broker among the inputs gets the steps to its start. Otherwise the run is an analysis.
 func (r *facts) needsWayBack(b model.BrokerRef) bool {
 	if r.Metadata.OnlyNode { // the backup of a repair keeps every byte, and no other copy exists
-		isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != model.FindsIntact })
+		showsLoss := r.Case.Missing().Partitions > 0
+		isDamaged := slices.ContainsFunc(r.restart.OwnLogs, func(x verdict.OwnLog) bool { return x.AtStart != model.FindsIntact || (x.IsCutByRepair && showsLoss) })
 		isPlain := r.hasPlainDirectoriesOf(b) && !r.FolderExists && r.Case.Closing == nil
 		isIdle := !r.Nodes.IsProvedRunning(b) && !r.Planned.hasWork()
 		isSimple := isPlain && (r.obstacles().Has(decision.Repair) || !r.mayLackMarker()) // only the closing check finds such a transaction
