@@ -46,7 +46,7 @@ the leader. The last needs the leader's disk. Segments and directories that wait
 are searched too. Different records at one offset get a line each. -c and -m count over all PATHs.` + exitHelp(
 			"0  a record matches",
 			"1  no record matches",
-			"2  something is damaged or unreadable and could not be searched, even if a record matches"),
+			"2  something is damaged, missing or unreadable and could not be searched, even if a record matches"),
 		Example: `  kafsck grep order-4711 copies/
   kafsck grep -i '(refund|chargeback)-[0-9]+' --topic orders copies/
   kafsck grep -c -F 'a.b@example.com' --times 2026-11-30.. broker-1/

@@ -38,6 +38,7 @@ type Marker struct {
 // holder is the copy that a file belongs to, as the analysis sees it.
 type holder struct {
 	name       string
+	log        *replica.Log // nil for a loose one
 	lookup     *visibility.Lookup
 	isLeader   bool
 	isSetAside bool
@@ -219,7 +220,7 @@ func (m *Marker) holderInDirectory(ctx context.Context, file *LogFile) (found *h
 				if m.lookups[c.Log] == nil {
 					m.lookups[c.Log] = visibility.NewLookup(c.Log, served, m.hangingIn(ctx, file, p, c), p.Compacted() || c.Log.Sparse)
 				}
-				found = &holder{name: c.Dir, lookup: m.lookups[c.Log], isLeader: c.Log == served.Leader, isSetAside: c.State.IsSetAside()}
+				found = &holder{name: c.Dir, log: c.Log, lookup: m.lookups[c.Log], isLeader: c.Log == served.Leader, isSetAside: c.State.IsSetAside()}
 				if m.inputs.Options.Committed && !found.isSetAside {
 					found.stable = StableOf(p, c)
 				}

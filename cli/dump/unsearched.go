@@ -1,9 +1,12 @@
 package dump
 
 import (
+	"context"
+
 	"kafsck/cli/console"
 	"kafsck/internal/words"
 	"kafsck/records/search"
+	"kafsck/replica"
 	"kafsck/report"
 	"kafsck/report/dumptext"
 )
@@ -40,4 +43,25 @@ func (u *Unsearched) Report(a *console.App) {
 	if more := u.count - len(u.first); more > 0 {
 		a.Complain("could not search %s; --json lists all", words.Count(more, "more part", "more parts"))
 	}
+}
+
+// HolesAfter returns the selected offsets that a log lacks between a file and its next segment, and that neither the cleaner
+// nor a deletion explains. from is the offset after the last batch that was read of the file.
+func (m *Marker) HolesAfter(ctx context.Context, file *LogFile, from int64) (holes []search.Gap) {
+	if file.Dir == nil || file.isOfMetadata() {
+		return nil
+	}
+	m.enter(file)
+	x := m.holderOf(ctx, file)
+	if x == nil || x.log == nil || x.isSetAside {
+		return nil
+	}
+	for _, a := range x.log.Damage(false) {
+		hole := search.Gap{File: x.name, Position: file.Content.Size, From: max(a.From, from, x.log.DenseFrom()), To: min(a.To, file.NextBaseOffset),
+			Why: "no segment has them", Damage: true}
+		if replica.IsGap(a) && hole.From < hole.To && file.Offsets.Overlaps(hole.From, hole.To-1) {
+			holes = append(holes, hole)
+		}
+	}
+	return holes
 }

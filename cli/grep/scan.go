@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/cli/dump"
+	"kafsck/internal/exit"
 	"kafsck/logdir"
 	"kafsck/records/search"
 	"kafsck/segment"
@@ -132,6 +133,13 @@ func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yie
 			if !yield(h) {
 				return false
 			}
+		}
+	}
+	// Only a file that seems to end before the next one begins is worth a look at its log.
+	if next := gaps.NextOffset(); next < file.NextBaseOffset {
+		for _, gap := range g.marker.HolesAfter(ctx, file, next) {
+			g.app.Fail(exit.Incomplete)
+			g.unsearched.Add(file.Heading, gap)
 		}
 	}
 	return true

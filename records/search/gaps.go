@@ -31,6 +31,9 @@ func (g Gap) String() string {
 	} else if g.From >= 0 && g.To < 0 {
 		offsets = fmt.Sprintf(" (from offset %d)", g.From)
 	}
+	if g.Length == 0 {
+		return fmt.Sprintf("%s of %s: %s", words.Offsets(g.From, g.To), g.File, g.Why)
+	}
 	return fmt.Sprintf("%s, %s at position %d%s: %s", g.File, words.ExactBytes(g.Length), g.Position, offsets, g.Why)
 }
 
