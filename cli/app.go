@@ -30,7 +30,7 @@ import (
 // code.
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	words.SetWidth(console.TextWidth(stdout, stderr))
-	a := &console.App{Stdin: stdin, RawOut: stdout, RawErr: stderr, Version: version()}
+	a := &console.App{Stdin: stdin, RawOut: stdout, RawErr: stderr, Version: version(), Sleep: sleep}
 	stdout, stderr, stopProgress := a.ShowProgress()
 	defer stopProgress()
 	out := bufio.NewWriterSize(stdout, 64<<10)

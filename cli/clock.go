@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -20,6 +21,17 @@ func retentionClock() time.Time {
 		return date
 	}
 	return time.Now()
+}
+
+// sleep returns at once if the date is fixed, because no time would pass.
+func sleep(ctx context.Context, d time.Duration) {
+	if retentionDate != "" {
+		return
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
 }
 
 // presentMs returns the time against which the age of the inputs' records and producers is measured. The demo's

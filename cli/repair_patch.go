@@ -75,7 +75,7 @@ func applyPatch(ctx context.Context, a *console.App, r *request.Request, patch *
 	}
 	a.Aftermath = console.NothingChanged
 	began, bar := time.Now(), &console.ApplyProgress{App: a}
-	done, err := patch.Apply(ctx, r.Paths[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(r.Paths)})
+	done, err := patch.Apply(ctx, r.Paths[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Wait: a.Sleep, Command: o.command(r.Paths)})
 	bar.Finish()
 	if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
 		return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedPatch(patch.Plan, failureOf(failed), true)}

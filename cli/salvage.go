@@ -179,6 +179,7 @@ func (o *salvageOptions) beginOutput(ctx context.Context, a *console.App, inputs
 func applyPlan(ctx context.Context, a *console.App, plan *plan.Plan, opt apply.Options) (*plan.Done, error) {
 	bar := &console.ApplyProgress{App: a}
 	opt.Kafsck, opt.Progress = version(), bar.Update
+	opt.Wait = a.Sleep
 	done, err := apply.Run(ctx, plan, opt)
 	bar.Finish()
 	if err != nil {

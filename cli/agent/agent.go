@@ -97,7 +97,7 @@ func Serve(ctx context.Context, a *console.App, operation string) error {
 	var warnings bytes.Buffer
 	var phase atomic.Pointer[console.Progress]
 	phase.Store(new(console.Progress))
-	w := work{app: &console.App{RawOut: answer, Stdout: io.Discard, Stderr: &warnings, Quiet: true, Opener: a.Opener, Version: a.Version, Watch: phase.Store}}
+	w := work{app: &console.App{RawOut: answer, Stdout: io.Discard, Stderr: &warnings, Quiet: true, Opener: a.Opener, Version: a.Version, Sleep: a.Sleep, Watch: phase.Store}}
 	stop := reportProgress(answer, &phase)
 	if err := w.do(ctx, operation, a.Stdin); err != nil {
 		w.reply.Error = visible.Clip(err.Error(), maxMessage)

@@ -118,7 +118,7 @@ func (w *work) applyPatch(ctx context.Context, in io.Reader) error {
 	}
 	bar := &console.ApplyProgress{App: w.app}
 	byHand := append([]string{"kafsck", "repair", "apply", w.request.PatchName}, w.request.Dirs...)
-	done, err := patch.Apply(ctx, w.request.Dirs, apply.Options{Kafsck: w.app.Version, Progress: bar.Update, Command: byHand})
+	done, err := patch.Apply(ctx, w.request.Dirs, apply.Options{Kafsck: w.app.Version, Progress: bar.Update, Wait: w.app.Sleep, Command: byHand})
 	failed := errors.As(err, &w.reply.Failed)
 	w.reply.Refused = failed || errors.As(err, new(*apply.Refused))
 	switch {

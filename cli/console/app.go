@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"kafsck/cli/metrics"
 	"kafsck/format/archive"
@@ -48,6 +49,9 @@ type App struct {
 	StdinTaken bool
 	Version    string // the version of kafsck, for output that records it
 
+	// Sleep waits for some time. It is nil in a run that must not wait.
+	Sleep func(context.Context, time.Duration)
+
 	// TakeSteps gets the steps in place of the output, and Watch gets each phase that begins. Both may be nil.
 	TakeSteps func(steps.List)
 	Watch     func(*Progress)
@@ -55,7 +59,7 @@ type App struct {
 
 // Nested returns the app of a verb that this one runs. They share only the status line.
 func (a *App) Nested(stdout, stderr io.Writer) *App {
-	nested := &App{Stdin: strings.NewReader(""), Stdout: stdout, RawOut: stdout, Stderr: stderr, RawErr: stderr, Version: a.Version}
+	nested := &App{Stdin: strings.NewReader(""), Stdout: stdout, RawOut: stdout, Stderr: stderr, RawErr: stderr, Version: a.Version, Sleep: a.Sleep}
 	if !a.Quiet && !a.JSON {
 		nested.status = a.status
 	}

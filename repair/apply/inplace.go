@@ -51,6 +51,9 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 			return nil, refused("%s has an unfinished repair, of plan %s. Finish it, or revert it with kafsck repair undo; nothing was changed", dir, other.Plan)
 		}
 	}
+	if err := x.refuseIfWritten(ctx, dirs); err != nil {
+		return nil, err
+	}
 	began := false
 	if list, err = x.prepare(ctx, written); err == nil {
 		began, err = forward.follow(x.sys, list, func() error { return cmp.Or(x.stillListed(), x.mayRefetch(list), ctx.Err()) })

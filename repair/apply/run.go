@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"kafsck/format/checkpoint"
 	"kafsck/format/manifest"
@@ -57,6 +58,8 @@ type Options struct {
 	// Cluster, unless nil, returns what the running cluster shows now. The moves and the clean shutdown marker of a repair
 	// in place are verified against that, after MayRefetch.
 	Cluster func() (*restorecall.Survey, error)
+	// Wait, unless nil, sleeps for up to six seconds, in which a repair in place looks for the writes of a running broker.
+	Wait func(context.Context, time.Duration)
 	// Fetched has the files of the roots with a leader's batches. Without it, a plan with such a root is refused.
 	Fetched rofs.FS
 	// Aside is the absolute path of a folder on another disk that takes the logs of a refetch, or "".
