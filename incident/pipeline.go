@@ -98,6 +98,7 @@ func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready boo
 	inc.compareCopies(ctx, p, losses)
 	rejoin.DeferToUnread(opt, p)
 	compare.LimitToCopied(p)
+	compare.MarkGuessedLosses(p)
 	p.Stall = model.StallOf(opt, p)
 	if last := p.Metadata.Last(); last != nil {
 		p.MinISR, _ = model.MinISR(p.Config().OnBroker(last.Leader), opt.MinISR, opt.MinISRSource)

@@ -99,7 +99,7 @@ func LossClass(p *model.Partition, l *model.Loss) Class {
 		return AtRisk
 	case len(l.MendedBy) > 0:
 		return Repairable
-	case l.Committed != commitment.Unknown:
+	case l.Committed != commitment.Unknown && !l.RestsOnGuess:
 		return Lost
 	}
 	return MaybeLost

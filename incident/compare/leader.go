@@ -296,6 +296,23 @@ func guessLeader(p *model.Partition) error {
 	return nil
 }
 
+// MarkGuessedLosses marks the losses that would be none under another leader, if nothing shows who leads.
+func MarkGuessedLosses(p *model.Partition) {
+	leader := p.Ruling.LeaderCopy
+	if !p.Ruling.Guess || leader == nil {
+		return
+	}
+	mayHaveOthers := len(p.Live()) == 1 && p.Cluster.State == nil && !p.Cluster.IsAlone() && len(p.Cluster.Dead) == 0
+	for l := range lists.Pointers(p.Losses) {
+		isHeldByRival := slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool {
+			holds := slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool { return x.Broker == c.Broker && x.State == replica.Live })
+			return holds && c != leader && c.Log.LatestEpoch() >= leader.Log.LatestEpoch()
+		})
+		isOnlyOwn := mayHaveOthers && len(l.Copies) == 0 && l.Election == nil
+		l.RestsOnGuess = isHeldByRival || isOnlyOwn
+	}
+}
+
 func nameList(copies []*model.Copy) string {
 	var out []string
 	for _, c := range copies {

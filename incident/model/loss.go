@@ -53,6 +53,8 @@ type Loss struct {
 	UncountedFrom *int64
 	// Uncopied is set if the records are in earlier segments than those among the inputs.
 	Uncopied bool
+	// RestsOnGuess is set if the leader is a guess, and another replica that may lead instead has the records, or was not read.
+	RestsOnGuess bool `cbor:",omitempty"`
 	// Groups lists the consumer groups that had already read some of the lost records.
 	Groups []GroupLoss
 	// GroupsUnknown says why Groups may be incomplete. It is empty if the list is complete.
