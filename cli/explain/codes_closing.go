@@ -5,6 +5,7 @@ var closingGroups = []group{
 	{"what the closing check has not verified", "closing.Doubt", []entry{
 		{"commit", "No file shows whether the transaction of these records was committed, so they were not restored. Their producer has committed in another fork."},
 		{"deleted", "These records were only on a replica that seems to have missed a tombstone or a marker. The other replicas may have lost them instead."},
+		{"remote", "The transaction of these records has lost its marker, and the leader has them only in the remote tier. Another marker may have hidden or exposed them."},
 		{"reproduced", "A pipeline was expected to write these records again. The check has not seen that output."},
 		{"application-state", "The records belong to an application's state, which the logs do not show."},
 		{"restored", "A receipt lists the records, but the new evidence has too little detail to confirm them."},

@@ -9,7 +9,6 @@ import (
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
-	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/records/export"
 	"kafsck/replica"
@@ -103,7 +102,10 @@ func (x *Exporter) sourcesOf(p *model.Partition, pieces []keep.Piece) (sources [
 // batchesOf returns the batches of an open transaction. If they cannot be listed, it returns all its offsets, so that reading
 // those reports why.
 func batchesOf(p *model.Partition, t model.Unproved) (list []keep.Piece) {
-	c, _ := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker == t.Holder })
+	c := p.CopyOf(t)
+	if c == nil {
+		return nil
+	}
 	for b, err := range c.Log.Blocks(t.First, t.Last+1) {
 		if err != nil {
 			return []keep.Piece{{Span: replica.Span{From: t.First, To: t.Last + 1}, Epoch: c.EpochAt(t.First), Copy: c}}

@@ -199,6 +199,17 @@ type Unproved struct {
 	IsHidden                bool // the ABORT of a later transaction has ended it already
 }
 
+// CopyOf returns the copy that has the records of such a transaction. Of a tiered log, that can be its .deleted segments.
+func (p *Partition) CopyOf(u Unproved) (found *Copy) {
+	for c := range p.ReadableCopies {
+		holds := c.Broker == u.Holder && c.Log.LogStartOffset <= u.Last && u.Last < c.Log.LogEndOffset && c.EpochAt(u.Last) == u.LastEpoch
+		if holds && (found == nil || c.State == replica.Live) {
+			found = c
+		}
+	}
+	return found
+}
+
 // Hanging is a transaction that only an operator can end.
 type Hanging struct {
 	ProducerID, First, Records int64

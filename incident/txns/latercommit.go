@@ -18,7 +18,8 @@ import (
 func (j *TransactionJudge) LaterCommits(ctx context.Context, p *model.Partition) (out []finding.Finding) {
 	type place struct{ producer, marker int64 }
 	seen := map[place]bool{}
-	for _, c := range servingCopies(p) {
+	serving := servingCopies(p)
+	for _, c := range slices.Concat(serving, withRemoteRecords(p)) {
 		parts, err := carriedOver(ctx, c.Log)
 		if err != nil {
 			p.ReadFailed(c.Dir, err)
@@ -26,7 +27,8 @@ func (j *TransactionJudge) LaterCommits(ctx context.Context, p *model.Partition)
 		for _, x := range parts {
 			at := place{x.ProducerID, x.Marker}
 			isExplained := hasOtherFinding(p, c, &x) || isOwnAbort(p, c, &x)
-			if seen[at] || x.Last < c.Log.LogStartOffset || isExplained {
+			isServed := x.Last >= c.Log.LogStartOffset && (slices.Contains(serving, c) || isServedRemotely(p, c, &x))
+			if seen[at] || !isServed || isExplained {
 				continue
 			}
 			seen[at] = true
@@ -48,6 +50,30 @@ func servingCopies(p *model.Partition) []*model.Copy {
 		return []*model.Copy{leader}
 	}
 	return p.ReadableLive()
+}
+
+// withRemoteRecords returns the copies with segments that the leader has only in the remote tier.
+func withRemoteRecords(p *model.Partition) (list []*model.Copy) {
+	leader := p.Ruling.LeaderCopy
+	if !leader.Readable() || !p.TierOf(leader).HasRemotePart() {
+		return nil
+	}
+	for c := range p.ReadableCopies {
+		isOwnLog := c.State == replica.Live || c.State == replica.Deleted
+		if isOwnLog && c.Log.LogStartOffset < leader.Log.LogStartOffset {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// isServedRemotely reports whether the leader's remote part has records of a transaction of c, and its log the same marker.
+func isServedRemotely(p *model.Partition, c *model.Copy, x *transactions.Transaction) bool {
+	leader := p.Ruling.LeaderCopy
+	remote := p.RemotePartOf(leader)
+	epochs := slices.Concat(remote.Epochs, leader.Log.Lineage)
+	isSame := func(offset int64) bool { return epochs.At(offset) >= 0 && epochs.At(offset) == c.EpochAt(offset) }
+	return x.First < remote.To && isSame(x.Last) && isSame(x.Marker)
 }
 
 // carriedOver returns Tally.CarriedOver. Bundles of earlier releases lack that list, so their recent transactions

@@ -35,6 +35,7 @@ type Doubt string
 const (
 	UnprovedCommit   Doubt = "commit"            // the outcome of a transaction after which its producer has committed in another fork
 	UnprovedDeletion Doubt = "deleted"           // the tombstone or marker that a replica seems to have missed
+	RemoteOutcome    Doubt = "remote"            // the marker that now ends a transaction whose records are only in the remote tier
 	NotReproduced    Doubt = "reproduced"        // the output that a pipeline was expected to write again
 	ApplicationState Doubt = "application-state" // the stores of an application whose changelog lost the records
 	OnlyInReceipt    Doubt = "restored"          // the records or leader epochs at the offsets that a receipt names
@@ -44,7 +45,7 @@ const (
 )
 
 // Doubts lists all doubts, the most serious first.
-var Doubts = []Doubt{UnprovedCommit, UnprovedDeletion, NotReproduced, ApplicationState, OnlyInReceipt, InOtherTopic, NoNewerValue, ExpiredSince}
+var Doubts = []Doubt{UnprovedCommit, UnprovedDeletion, RemoteOutcome, NotReproduced, ApplicationState, OnlyInReceipt, InOtherTopic, NoNewerValue, ExpiredSince}
 
 // Result is the outcome of the closing check.
 type Result struct {

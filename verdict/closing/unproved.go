@@ -1,6 +1,7 @@
 package closing
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -125,6 +126,8 @@ func (a *account) findUnproved(sources []*model.Copy, lacks []*lack) {
 			for _, t := range byProducer[producer] {
 				if !a.hasOwnMarker(c, t) && !slices.Contains(u.aborted, beginning{producer, t.First}) {
 					a.addUnproved(c, producer, t, lacked)
+				} else if a.hasLostMarkerOfRemote(c, producer, t) {
+					a.addRemote(c, producer, t)
 				}
 			}
 		}
@@ -133,6 +136,33 @@ func (a *account) findUnproved(sources []*model.Copy, lacks []*lack) {
 
 func (a *account) hasOwnMarker(c *model.Copy, t transaction) bool {
 	return t.First < 0 || (t.State != transactions.Open && txns.IsOwnMarker(a.old, c, t.ended(), t.First, t.ProducerEpoch))
+}
+
+// hasLostMarkerOfRemote reports whether the new log lacks the marker of a transaction whose first records it has only in the
+// remote tier. No local segment then shows whether consumers get them.
+func (a *account) hasLostMarkerOfRemote(c *model.Copy, producer int64, t transaction) bool {
+	if a.leader == nil || t.First < 0 || t.State == transactions.Open {
+		return false
+	}
+	isRemote := a.expiredBelow <= t.First && t.First < a.leader.Log.LogStartOffset && a.holds(c, t.First)
+	isAccountedFor := spans.OverlapsMerged(a.hidden[fmt.Sprint(a.key, producer)], t.First, t.First+1)
+	return isRemote && !a.holds(c, t.Marker) && !isAccountedFor
+}
+
+// addRemote states the doubt about such a transaction, and asks for the export of a committed one.
+func (a *account) addRemote(c *model.Copy, producer int64, t transaction) {
+	for b := range a.blocksOf(c.Log, t.First, t.Last+1) {
+		isOwn := !b.Summary && b.ProducerID == producer && !b.Control()
+		if !isOwn || !hasAny(a.held, &b) || hasAny(a.unproved[a.key], &b) {
+			continue
+		}
+		a.doubt(RemoteOutcome, int64(b.Records))
+		if t.State == transactions.Committed {
+			a.addUnsaved(c, &b)
+		} else {
+			a.unproved[a.key].Add(b.Epoch, b.Base, b.Next())
+		}
+	}
 }
 
 // addUnproved notes those batches of a transaction without a marker of its own that the new log lacks or hides.

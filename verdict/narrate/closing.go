@@ -231,6 +231,7 @@ func IsCertain(t verdict.Totals) bool { return t.Committed.Ranges > 0 || t.Lost(
 var doubtTexts = map[closing.Doubt]string{
 	closing.UnprovedCommit:   "%s that were not restored, because no file shows whether their transaction was committed",
 	closing.UnprovedDeletion: "%s that only some replicas had; no file shows whether they were deleted or lost",
+	closing.RemoteOutcome:    "%s in the remote tier whose transaction has lost its marker; only a read_committed consumer shows whether they are readable",
 	closing.NotReproduced:    "%s that an application was expected to write again; no such output was seen",
 	closing.ApplicationState: "the state of the application that lost %s",
 	closing.OnlyInReceipt:    "%s that only a receipt shows as restored; copies of the logs would prove it",

@@ -117,10 +117,8 @@ func (r *requests) addHidden() {
 // addUnproved asks for the records that must be exported because no file proves their outcome.
 func (r *requests) addUnproved() {
 	for _, t := range r.p.Unproved {
-		for _, c := range r.p.ReadableLive() {
-			if c.Broker == t.Holder {
-				r.add(c, t.First, t.Last+1, bundle.Records)
-			}
+		if c := r.p.CopyOf(t); c != nil {
+			r.add(c, t.First, t.Last+1, bundle.Records)
 		}
 	}
 }
