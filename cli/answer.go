@@ -38,6 +38,8 @@ type verbOutput struct {
 	// question returns what the verb asks the runbook; may be nil. hasStepLines is set if JSON has the steps.
 	question     func() runbook.Question
 	hasStepLines bool
+	// advisesStart is set if a script may take exit code 0 for a permission to start.
+	advisesStart bool
 	// text starts the text output. add is then called for each partition, and print once at the end.
 	text func() (add func(*model.Partition), print func() error)
 }
@@ -137,6 +139,10 @@ func (s *session) judgeLater(ctx context.Context, x *verbOutput) error {
 	case ctx.Err() != nil:
 	case x.givesVerdict:
 		return s.settleIncident(ctx, x)
+	case x.advisesStart:
+		list := s.decide(x.question()).Steps
+		hasDoubt := runbook.ForbidsStart(list) || list.Doubt() != ""
+		s.app.Fail(verdict.StatusOf(false, s.app.Bits == 0 && hasDoubt))
 	case x.question != nil && showsSteps && s.scope.Answer == nil:
 		s.decide(x.question())
 	}
@@ -147,7 +153,7 @@ func (s *session) judgeLater(ctx context.Context, x *verbOutput) error {
 func (s *session) decideVerdict(x *verbOutput) *verdict.Case {
 	answer := s.decide(x.question())
 	if x.narrow != nil {
-		answer.Case = x.narrow(answer.Case.Closing)
+		answer.Case = verdict.WithDoubt(x.narrow(answer.Case.Closing), answer.Steps.Doubt())
 	}
 	return answer.Case
 }

@@ -165,7 +165,11 @@ func TestReceiptClosesTheIncident(t *testing.T) {
 	for _, inputs := range [][]string{{stage}, withoutHolder, {bundleEachBroker(t, stage)}} {
 		code, text, _ := kafsck(append([]string{"--json", "--known", done}, inputs...)...)
 		requireDocumented(t, text, "known-loss")
-		if known, _ := lines(t, text)[strings.Count(text, "\n")-1]["known"].(map[string]any); code != 0 || fmt.Sprint(known["restoredRecords"]) != "90" {
+		want := 0
+		if len(inputs) == len(withoutHolder) {
+			want = 2 // the last in-sync replica must not start unchecked
+		}
+		if known, _ := lines(t, text)[strings.Count(text, "\n")-1]["known"].(map[string]any); code != want || fmt.Sprint(known["restoredRecords"]) != "90" {
 			t.Errorf("%s: exit code %d, known %v", inputs, code, known)
 		}
 		if code, _ := withKnown(t, unfinished, inputs...); code&1 == 0 {
@@ -235,9 +239,11 @@ func TestEveryExportCanBeConfirmed(t *testing.T) {
 
 func TestReleasedLossesAreKnown(t *testing.T) {
 	withReleasedFiles(t, releasesWithBundles, func(t *testing.T) {
-		for _, inputs := range []string{"incident", "bundles", "incident/broker-2 incident/broker-3"} {
+		for _, inputs := range []string{"incident", "bundles"} {
 			requireExit(t, 0, "--known loss.jsonl "+inputs)
 		}
+		// Nothing is found on the last in-sync replica alone, but it must not start unchecked.
+		requireExit(t, 2, "--known loss.jsonl incident/broker-2 incident/broker-3")
 	})
 }
 

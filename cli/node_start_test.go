@@ -74,6 +74,14 @@ func (s scene) agree(code int, patterns ...string) {
 	}
 }
 
+// agreeAfterCrash is agree for a node whose metadata show an earlier crash of an only replica, which the verdict doubts.
+func (s scene) agreeAfterCrash(code int, patterns ...string) {
+	s.Helper()
+	s.expect("", code|2, patterns...)
+	s.expect("check", code, patterns...)
+	s.expect("predict start", code, patterns...)
+}
+
 func TestStartOfAKRaftNode(t *testing.T) {
 	t.Parallel()
 	const otherID = "b3RoZXItaWQtMDAwMDAwMQ"
@@ -107,7 +115,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	runScene(t, "only controller formatted with a new cluster id", threeBrokers, func(s scene) {
 		s.remove("broker-9/" + metadataLog)
 		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id="+otherID)
-		s.agree(1, "cluster.id")
+		s.agreeAfterCrash(1, "cluster.id")
 		s.expect("", 1, "node 9 .* is a voter of cluster", "before you start any node")
 		s.expect("predict start", 1, "FAILS.*INCONSISTENT_CLUSTER_ID")
 		s.expect("repair plan", 1, "NO REPAIR", "cluster-id-mismatch")
@@ -146,11 +154,11 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "older snapshot cut", withSnapshots, func(s scene) {
 		s.change(metadataLog+"00000000000000000534-0000000002.checkpoint", func(b []byte) []byte { return b[:4096] })
-		s.expect("predict start", 0)
+		s.expect("predict start", 2, "^DO NOT START", "LOADS")
 	})
 	runScene(t, "bootstrap empty", singleNode, func(s scene) {
 		s.replace("bootstrap.checkpoint", "(?s).*", "")
-		s.agree(1, "bootstrap.checkpoint")
+		s.agreeAfterCrash(1, "bootstrap.checkpoint")
 		s.expect("predict start", 1, "^DO NOT START .*? FAILS")
 	})
 	runScene(t, "controller without identity", threeBrokers, func(s scene) {
@@ -165,7 +173,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "cluster id empty", singleNode, func(s scene) {
 		s.replace("meta.properties", "cluster.id=.*", "cluster.id=")
-		s.agree(0, "!aside")
+		s.agreeAfterCrash(0, "!aside")
 		s.replace("meta.properties", "cluster.id=", "")
 		s.agree(1, "cluster.id")
 	})
@@ -173,7 +181,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		const old = "compact-swap-0.5d0c6a1f83b24e7c9a41f0e2b7c3d869-stray"
 		s.must(os.CopyFS(filepath.Join(s.dir, old), os.DirFS(s.dir+"/compact-swap-0")))
 		s.replace(old+"/partition.metadata", "topic_id: .*", "topic_id: "+otherID)
-		s.agree(0, "!topic-id-mismatch")
+		s.agreeAfterCrash(0, "!topic-id-mismatch")
 	})
 	runScene(t, "two disks with one directory id", singleNode, func(s scene) {
 		node := scene{s.T, s.TempDir()}
@@ -181,7 +189,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.remove("*-0")
 		s.remove("*-checkpoint")
 		s.must(os.CopyFS(node.dir+"/disk2", os.DirFS(s.dir)))
-		node.agree(1, "directory.id", "FAILS|DAMAGE")
+		node.agreeAfterCrash(1, "directory.id", "FAILS|DAMAGE")
 	})
 }
 

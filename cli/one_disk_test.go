@@ -74,7 +74,7 @@ func TestStepsFollowFromWhatTheStartDoes(t *testing.T) {
 		{"oldest segment", killed, removing("orders-1/*.log", 0), 1, refetch, "not by Kafka"},
 		{"directory", killed, removing("orders-0", 0), 2, "partitions-led another-leads space-free ends-kept start inspect", "another broker as Leader of orders-0"},
 		{"earlier incident", "one-broker/later", nil, 2, start, "unclean election"},
-		{"last in sync", lastOne, nil, 0, "partitions-led last-copy-safe ends-kept start inspect", "^DO NOT START broker 1 yet: it was the last in-sync replica"},
+		{"last in sync", lastOne, nil, 2, "partitions-led last-copy-safe ends-kept start inspect", "^DO NOT START broker 1 yet: it was the last in-sync replica"},
 		{"directory of the last in sync", lastOne, removing("unclean-demo-0", 0), 2, "manual", "^DO NOT START"},
 		{"directory of a single node", single, removing("orders-0", 0), 2, "manual", "--gone orders-0"},
 	} {

@@ -63,7 +63,7 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
 			"0  these files show no harm; only the steps permit a start",
 			"1  a log is truncated, a file or directory with records is deleted, a directory becomes -stray, the start can fail,",
 			"   retention empties a log, the broker drops lost records as a follower, or the election decides what is lost",
-			"2  something could not be read, or the metadata are older than the logs (3: both)"),
+			"2  something could not be read, the metadata are older than the logs (3: both), or the steps alone say DO NOT START"),
 		Example: `  kafsck predict start copies/broker-1
   kafsck predict start --unclean --kafka 3.9 /var/lib/kafka/data
   kafsck predict start --one-broker disks/d0 disks/d1`,
@@ -136,6 +136,7 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 			return runbook.Question{Verb: "predict start", Prediction: &runbook.Prediction{Starts: starts.Brokers, Effects: tally.Effects}}
 		},
 		hasStepLines: true,
+		advisesStart: true,
 		whole: func(j *report.JSON) {
 			for _, b := range starts.Brokers {
 				j.BrokerStart(b)

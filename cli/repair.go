@@ -51,7 +51,7 @@ With --bootstrap-server, damaged or missing batches are taken from the running l
 If that cannot work, the log is moved aside and fetched again, which needs --confirm refetch.` + exitHelp(
 			"0  repaired, or nothing needs a repair; only the steps permit a start",
 			"1  something is not repaired: the steps say what to do",
-			"2  something could not be read or written (3: both)",
+			"2  something could not be read or written (3: both), or a start can lose records although nothing is left to repair",
 			"4  refused: a broker is running, or a file changed meanwhile"),
 		Example: `  kafsck repair /var/lib/kafka/data
   kafsck repair /var/lib/kafka/data/orders-0/leader-epoch-checkpoint --yes

@@ -21,7 +21,8 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 		code, out, errs := kafsck("repair", "--yes", filepath.Join(dir, path))
 		isComplete := strings.HasPrefix(strings.Join(strings.Fields(out), " "), "REPAIRED "+filepath.Join(dir, checkpoint)+";") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
 		const screenLines = 24
-		if code != 0 || !isComplete || strings.Count(out, "\n") > screenLines {
+		warns := code == 2 && strings.Contains(out, "DO NOT START broker 2 yet: it was the last in-sync replica")
+		if !warns || !isComplete || strings.Count(out, "\n") > screenLines {
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
 		}
 	}

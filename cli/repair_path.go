@@ -330,6 +330,10 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 	} else if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) {
 		a.Fail(exit.Findings)
 	}
+	list = runbook.WithWarningAsText(list)
+	if a.Bits == 0 && runbook.LeavesDoubt(list) {
+		a.Fail(exit.Incomplete)
+	}
 	return x.print(ctx, work, p, guide.Done, words.When(len(p.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
 }
 

@@ -108,7 +108,7 @@ func TestPredictStartGivesNoAllClearAgainstTheSteps(t *testing.T) {
 	for _, file := range glob(t, dir, "broker-1/orders-0/00000000000000000000.*") {
 		must(t, os.Remove(file))
 	}
-	expectProse(t, "predict start --stopped", dir, 0, "^DO NOT START", "LOADS", "!loses no record")
+	expectProse(t, "predict start --stopped", dir, 2, "^DO NOT START", "LOADS", "!loses no record")
 }
 
 func TestAPlanThatTheStepsSkipSaysSo(t *testing.T) {
@@ -121,9 +121,9 @@ func TestTheOnlyReplicaLacksItsOldestSegments(t *testing.T) {
 	for _, file := range glob(t, dir, "orders-0/00000000000000000000.*") {
 		must(t, os.Remove(file))
 	}
-	expectProse(t, "verdict", dir, 0, "^OK") // it may be a copy of only the newest files
+	expectProse(t, "verdict", dir, 2, "!removed, but not by Kafka") // it may be a copy of only the newest files, and the node has crashed
 	must(t, os.WriteFile(filepath.Join(dir, ".lock"), nil, 0o644))
-	expectProse(t, "verdict", dir, 1, "removed, but not by Kafka")
+	expectProse(t, "verdict", dir, 3, "removed, but not by Kafka")
 }
 
 // checkAgreement returns the verdict after the repair that it asks for.

@@ -26,9 +26,8 @@ func TestAFreeLockDoesNotProveACrash(t *testing.T) {
 	c.LogDirs()[0].Collected.LogDir.UnlockedSinceMs = 1
 	for _, stated := range []runbook.Progress{{}, {Stopped: true}} {
 		state, _ := judgedWith(t, c, stated)
-		text := strings.Join(narrate.CrashRemarks(state.Case.Crashes.List()), " ")
-		doubts := strings.Contains(text, "snapshot of a volume")
-		if !strings.Contains(text, "without a clean shutdown") || doubts == stated.Stopped {
+		text := narrate.Crashed(&state.Case.Crashes.List()[0])
+		if strings.Contains(text, "may have crashed") == stated.Stopped {
 			t.Errorf("with --stopped=%v: %q", stated.Stopped, text)
 		}
 	}

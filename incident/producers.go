@@ -36,8 +36,9 @@ func (inc *Incident) judgeProducers(ctx context.Context, p *model.Partition) {
 	}
 	hasTransactions := baseline.Log.HasTransactions()
 	isKnown := func(offset int64) bool { return known.ListsHidden(inc.opt.Known, p, offset) }
+	crash := p.OpenCrash()
 	switch {
-	case model.AnyCounts(p.Losses) || p.OpenCrash() != nil:
+	case model.AnyCounts(p.Losses) || (crash != nil && !crash.Single):
 		if hasTransactions {
 			partial := inc.tracePartial(ctx)
 			p.Partial = partial.count
@@ -47,7 +48,7 @@ func (inc *Incident) judgeProducers(ctx context.Context, p *model.Partition) {
 			}
 		}
 	case known.HasNewCrash(inc.opt.Known, p) && (hasTransactions || inc.transactionalTopics(ctx)[p.Topic]):
-		// Nothing else would report this loss, as after the crash of a partition's only replica.
+		// Nothing else proves this loss, as after the crash of a partition's only replica.
 		partial := inc.tracePartial(ctx)
 		if list := partial.trace.PartlyVisible(p, isKnown); len(list) > 0 {
 			p.Findings = append(p.Findings, list...)

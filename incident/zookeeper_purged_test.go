@@ -30,7 +30,7 @@ func TestCrashOfBrokersWhoseRegistrationsArePurged(t *testing.T) {
 	var crashes verdict.Crashes
 	inc := openWith(t, tree, incident.Options{Compare: true, Match: func(_ string, n int32) bool { return n == 0 }})
 	for p := range inc.Partitions(t.Context()) {
-		crashes.Add(p.Cluster, p.Topic, p.Name, p.Crashes)
+		crashes.Add(p.Cluster, p.Topic, p.Crashes)
 	}
 	if list := crashes.List(); len(list) != 1 || !slices.Equal(list[0].Brokers(), []int32{1, 2, 3}) || list[0].Open != len(inc.Refs()) {
 		t.Errorf("crashes: %+v", list)

@@ -89,6 +89,10 @@ func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *page.Paths) {
 		l.Stated = f.Stated
 	}
 	l.KeepStopped = brokerIDsOf(runbook.KeptStopped(list, c))
+	if word, brokers := runbook.Warning(list); c.HoldsStart() && l.Class == verdict.OK.String() {
+		l.Class = verdict.Undetermined.String()
+		l.Headline = word + " " + brokers
+	}
 	l.Done = verdict.AboveFailOn(c).IsDone()
 	j.comparisons(&c.Asked)
 	j.closing(c.Closing)

@@ -81,6 +81,10 @@ type Case struct {
 	replacements, forAcks []replacement
 	headings              headings
 
+	// doubt and holdsStart are set by WithDoubt and WithHeldStart.
+	doubt      string
+	holdsStart bool
+
 	status Status
 	counts [classes]int // counts findings for Damaged and Warning, and partitions for the other classes
 	events Events
@@ -117,7 +121,7 @@ func (c *Case) Add(p *model.Partition) Partition {
 			c.counts[Undetermined]++
 		}
 	}
-	c.Crashes.Add(p.Cluster, p.Topic, p.Name, p.Crashes)
+	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
 	facts, advice := FactsOf(p), Advise(p)
 	c.Advice.Add(advice)
 	c.Extension.add(p, facts)
@@ -234,8 +238,12 @@ func (c *Case) Snapshot() Case {
 
 // Status returns the exit code of the verdict.
 func (c *Case) Status() Status {
-	return c.Closing.addTo(StatusOfEvidence(c)) | StatusOf(len(c.BeforeRepair) > 0, false)
+	s := c.Closing.addTo(StatusOfEvidence(c)) | StatusOf(len(c.BeforeRepair) > 0, false)
+	return s | StatusOf(false, s == 0 && c.holdsStart)
 }
+
+// HoldsStart reports whether the steps warn against a start, whatever the files show.
+func (c *Case) HoldsStart() bool { return c.holdsStart }
 
 // Class returns the worst class that applies.
 func (c *Case) Class() Class { return append(c.Classes(), OK)[0] }

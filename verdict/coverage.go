@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/format/kraft"
 	"kafsck/incident"
 	"kafsck/incident/finding"
 	"kafsck/incident/history"
@@ -77,7 +78,7 @@ type Seen struct {
 	Absent []int32
 	// WithoutMetadata is set if nothing says which replicas a partition has. Lagging is set if a follower is behind.
 	WithoutMetadata, Lagging bool
-	// Unclean counts the partitions that had an unclean election, and whose leader's log is missing.
+	// Unclean counts the partitions that had an unclean election that --known does not list, and whose leader's log is missing.
 	Unclean int
 	// ElectedUncleanly are the brokers that those elections chose.
 	ElectedUncleanly []int32
@@ -115,12 +116,11 @@ func (s *Seen) add(p *model.Partition) {
 	if !p.Ruling.Judged {
 		s.Unjudged++
 	}
-	if !p.Ruling.Judged && HadUncleanElection(p) {
+	unclean := lists.Filter(p.Changes, func(c kraft.Change) bool { return c.Unclean && !slices.Contains(p.Known.Elections, c.LeaderEpoch) })
+	if !p.Ruling.Judged && len(unclean) > 0 {
 		s.Unclean++
-		for _, c := range p.Changes {
-			if c.Unclean {
-				s.ElectedUncleanly = sortedIDs(s.ElectedUncleanly, c.Leader)
-			}
+		for _, c := range unclean {
+			s.ElectedUncleanly = sortedIDs(s.ElectedUncleanly, c.Leader)
 		}
 	}
 	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)

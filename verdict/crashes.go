@@ -19,14 +19,12 @@ type CrashEvent struct {
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
 	Open   int
 	Topics map[string]int
-	// Single counts the partitions with one replica, and SingleNames are the first of them.
-	Single      int
-	SingleNames []string
+	// Single counts those of them that have one replica.
+	Single int
 	// Settled counts the partitions for which evidence shows what the crash lost. The key is the
 	// kind of evidence; see model.Crash.SettledBy.
 	Settled map[string]int
-	// FirstSingle and FirstSettled count a partition only at its first such crash, so they can be added up over events.
-	FirstSingle  int
+	// FirstSettled counts a partition only at its first such crash, so it can be added up over events.
 	FirstSettled map[string]int
 }
 
@@ -37,6 +35,9 @@ func (e *CrashEvent) MayBeSnapshot() bool {
 		return disk != nil && disk.Window.MayBeSnapshot
 	})
 }
+
+// MayHaveTruncated reports whether followers have started since the crash, whose server logs may show what it has lost.
+func (e CrashEvent) MayHaveTruncated() bool { return e.Open > e.Single && !e.Pending }
 
 // Brokers returns the brokers that crashed.
 func (e *CrashEvent) Brokers() []int32 {
@@ -51,27 +52,18 @@ func (e *CrashEvent) Brokers() []int32 {
 type Crashes struct{ events []CrashEvent }
 
 // Add adds the crashes of one partition. Crashes that share a broker process are merged into one event.
-func (cs *Crashes) Add(cluster *model.Cluster, topic, partition string, crashes []model.Crash) {
+func (cs *Crashes) Add(cluster *model.Cluster, topic string, crashes []model.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
 		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
 			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, NoticedLate: c.NoticedLate, Topics: map[string]int{}, Settled: map[string]int{}, FirstSettled: map[string]int{}}
-		isFirst := !slices.ContainsFunc(crashes[:i], func(earlier model.Crash) bool {
-			return !earlier.Open() && earlier.SettledBy == c.SettledBy
-		})
-		switch {
-		case c.Open():
+		if c.Open() {
 			e.Open, e.Topics[topic] = 1, 1
-		case c.SettledBy != "":
+			e.Single = model.BoolToInt(c.Single)
+		} else {
 			e.Settled[c.SettledBy] = 1
-			if isFirst {
+			if !slices.ContainsFunc(crashes[:i], func(earlier model.Crash) bool { return earlier.SettledBy == c.SettledBy }) {
 				e.FirstSettled[c.SettledBy] = 1
-			}
-		default:
-			e.Single = 1
-			e.SingleNames = []string{partition}
-			if isFirst {
-				e.FirstSingle = 1
 			}
 		}
 		// Build a new list rather than change the old one, which a Snapshot may be reading.
@@ -96,9 +88,6 @@ func (e *CrashEvent) merge(o *CrashEvent) {
 	e.AcksComplete, e.MaybeRestored = e.AcksComplete || o.AcksComplete, e.MaybeRestored || o.MaybeRestored
 	e.NoticedLate = e.NoticedLate || o.NoticedLate
 	e.Open, e.Single = e.Open+o.Open, e.Single+o.Single
-	e.FirstSingle += o.FirstSingle
-	names := slices.Compact(slices.Sorted(slices.Values(slices.Concat(e.SingleNames, o.SingleNames))))
-	e.SingleNames = names[:min(len(names), 3)]
 	for topic, n := range o.Topics {
 		e.Topics[topic] += n
 	}
@@ -127,7 +116,7 @@ func CrashesOf(histories []*history.History) *Crashes {
 	cs := new(Crashes)
 	for _, h := range histories {
 		for _, p := range h.Partitions {
-			cs.Add(h.Cluster, p.Topic.Name, p.Name, p.Crashes)
+			cs.Add(h.Cluster, p.Topic.Name, p.Crashes)
 		}
 	}
 	return cs

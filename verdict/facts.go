@@ -41,6 +41,7 @@ func FactsOf(p *model.Partition) *model.Facts {
 	f.Locked = lockedReplicas(p)
 	findExtension(p, f)
 	f.MayHaveCrashed = p.MayHaveCrashed()
+	f.LosesIfAllDown = p.LosesIfAllDown()
 	findStopped(p, f)
 	findLeaders(p, f)
 	findUnchecked(p, f)

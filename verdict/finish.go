@@ -70,6 +70,26 @@ func WithOpenSteps(c *Case) *Case {
 	return &v
 }
 
+// WithDoubt makes a verdict without a fault undetermined. doubt is the headline. It may be "", which changes nothing.
+func WithDoubt(c *Case, doubt string) *Case {
+	if doubt == "" || c.Class() > Warning {
+		return c
+	}
+	v := *c
+	v.doubt = doubt
+	v.counts[Undetermined]++
+	v.headings.counts[Undetermined]++
+	v.status |= Incomplete
+	return &v
+}
+
+// WithHeldStart returns a verdict that does not exit with 0, because a script would take that for a permission to start.
+func WithHeldStart(c *Case) *Case {
+	v := *c
+	v.holdsStart = true
+	return &v
+}
+
 // AboveFailOn returns the verdict without the warnings that --fail-on keeps from the exit code.
 func AboveFailOn(c *Case) *Case {
 	if c.FailOn <= finding.Warning {

@@ -144,7 +144,7 @@ func (c *Case) Headline(k Class) string {
 	case NotRead:
 		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
 	case Undetermined:
-		return c.undetermined(n)
+		return cmp.Or(c.doubt, c.undetermined(n))
 	case NoLeader:
 		all := 0
 		for _, count := range c.headings.leaderless {
@@ -204,8 +204,7 @@ func (c *Case) allClear() string {
 		intact = "nothing else is damaged"
 	}
 	mayLackInputs := c.MayLackInputs() || c.Unseen.Any()
-	onlyReplicaCrashed := slices.ContainsFunc(c.Crashes.events, func(e CrashEvent) bool { return e.Single > 0 })
-	text := c.NothingLost() + words.When(mayLackInputs || onlyReplicaCrashed, asFarAsShown) + words.If(c.LossOnly, "", ", nothing is damaged")
+	text := c.NothingLost() + words.When(mayLackInputs, asFarAsShown) + words.If(c.LossOnly, "", ", nothing is damaged")
 	switch {
 	case c.History != nil && c.History.ZooKeeperOnly:
 		return "ZooKeeper's data only: its files are intact, and it starts. No broker was checked"

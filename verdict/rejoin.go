@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"kafsck/diff"
 	"kafsck/format/kraft"
@@ -52,6 +53,8 @@ type OneDisk struct {
 	// HasCleanMarker is set if the broker has shut down cleanly. StoppedMs is when its metadata end, or 0.
 	HasCleanMarker bool
 	StoppedMs      int64
+	// DownForMs is how long ago the broker last wrote its high watermarks. It is 0 for copies, whose age says nothing.
+	DownForMs int64
 	// RegistersAsClean is set if every marker has the broker's epoch, so that its start leaves it in the ELR.
 	RegistersAsClean bool `json:"-" cbor:"-"`
 	Voting           Voting
@@ -126,7 +129,27 @@ func oneDiskOf(cl *model.Cluster) (x OneDisk) {
 			}
 		}
 	}
+	if x.IsWhole() {
+		x.DownForMs = sinceCheckpoint(cl, b).Milliseconds()
+	}
 	return x
+}
+
+// sinceCheckpoint returns the age of a broker's newest high watermarks by this machine's clock, or 0 if it has none.
+func sinceCheckpoint(cl *model.Cluster, b *logdir.Broker) time.Duration {
+	var ages []time.Duration
+	for _, d := range b.Dirs {
+		if d.HighWatermarks == nil {
+			continue
+		}
+		if written := cl.Disks[b].Window.Times.Of(d.HighWatermarks.File); !written.IsZero() {
+			ages = append(ages, time.Since(written))
+		}
+	}
+	if len(ages) == 0 {
+		return 0
+	}
+	return slices.Min(ages)
 }
 
 // userOf returns the owner of a broker's files. It returns "" for root, whose files may be a copy.

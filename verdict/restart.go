@@ -17,6 +17,8 @@ import (
 
 // Restart adds up what must be done before and after the stopped brokers start, and checks the order of the starts.
 type Restart struct {
+	// LoseIfAllDown are the partitions in which a start can truncate records, unless the brokers were running.
+	LoseIfAllDown []string
 	NodesToStart
 	RecordsInDanger
 	FileFaults
@@ -92,6 +94,9 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 	r.addAbsentReplicas(p)
 	r.addHidden(p)
 	r.MayHaveCrashed = Union(r.MayHaveCrashed, f.MayHaveCrashed...)
+	if f.LosesIfAllDown {
+		r.LoseIfAllDown = append(r.LoseIfAllDown, p.Name)
+	}
 	r.Unkept = append(r.Unkept, f.Unkept...)
 	r.Trusted = Union(r.Trusted, f.Trusted...)
 	if p.Ruling.Leader != nil {
@@ -151,9 +156,8 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 		last := rangeOf(p, u.Last, u.Last+1, u.LastEpoch)
 		last.Records = 1
 		last.Holders = []model.BrokerRef{u.Holder}
-		last.InBundle = slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool {
-			return c.Broker == u.Holder && c.Log.Lacks(u.First, u.Last+1, bundle.Records) != nil
-		})
+		holder := p.CopyOf(u)
+		last.InBundle = holder != nil && holder.Log.Lacks(u.First, u.Last+1, bundle.Records) != nil
 		r.Unproved = append(slices.Clip(r.Unproved), last)
 		r.HidesUnproved = r.HidesUnproved || u.IsHidden
 	}

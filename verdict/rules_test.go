@@ -55,8 +55,8 @@ func TestClassAndExitCode(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..10`,
 			answer{verdict.Undetermined, 2}},
-		{"A crash of the only replica sets no exit code", "create 1 ; --stopped ; replica 1 e0:0..10",
-			answer{verdict.OK, 0}},
+		{"A crash of the only replica leaves a doubt, like that of several", "create 1 ; --stopped ; replica 1 e0:0..10",
+			answer{verdict.Undetermined, 2}},
 		{"Without the leader's disk it is undetermined", "create 1,2,3 ; replica 2 e0:0..10 ; replica 3 e0:0..10",
 			answer{verdict.Undetermined, 2}},
 		{"No leader is no failure while the right replica loses nothing", leaderless + "replica 1 e0:0..10 ; replica 2 e0:0..6",

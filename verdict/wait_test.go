@@ -28,8 +28,8 @@ func TestOnlyAnUnprovedHotCopyMayBeACrash(t *testing.T) {
 func TestCrashesThatShareAProcessAreOneEvent(t *testing.T) {
 	first, second, later := model.Process{Broker: 1, BrokerEpoch: 10}, model.Process{Broker: 2, BrokerEpoch: 11}, model.Process{Broker: 1, BrokerEpoch: 50}
 	var crashes verdict.Crashes
-	crashes.Add(nil, "a", "a-0", []model.Crash{{Processes: []model.Process{first}, TimeMs: 100}, {Processes: []model.Process{later}, TimeMs: 900}})
-	crashes.Add(nil, "b", "b-0", []model.Crash{{Processes: []model.Process{first, second}, TimeMs: 200}})
+	crashes.Add(nil, "a", []model.Crash{{Processes: []model.Process{first}, TimeMs: 100}, {Processes: []model.Process{later}, TimeMs: 900}})
+	crashes.Add(nil, "b", []model.Crash{{Processes: []model.Process{first, second}, TimeMs: 200}})
 	events := crashes.List()
 	if len(events) != 2 || events[0].ToMs != 900 || !slices.Equal(events[1].Brokers(), []int32{1, 2}) || events[1].FromMs != 100 || events[1].ToMs != 200 {
 		t.Errorf("%+v", events)

@@ -35,7 +35,7 @@ func (p *PartitionHistory) joinCrashes(x *model.Partition) {
 		}
 		p.Crashes = append(p.Crashes, *c)
 		for u := range lists.Pointers(p.Unclean) {
-			if p.Changes[u.Index].LeaderEpoch == c.LeaderEpoch && !c.Single {
+			if p.Changes[u.Index].LeaderEpoch == c.LeaderEpoch {
 				u.afterCrash(x, c)
 			}
 		}

@@ -65,8 +65,7 @@ type Crash struct {
 	// the new leader afterwards. It is nil if that replica is not among the inputs, or if none of them has the history of
 	// an uncleanly elected leader.
 	End *int64
-	// Single is set if the partition has only one replica. Such a partition is not expected to survive a crash
-	// without loss.
+	// Single is set if the partition has only one replica.
 	Single bool
 	// AcksGiven is set if the user gave an acknowledgement log, even if it does not cover this crash.
 	AcksGiven bool
@@ -82,7 +81,7 @@ type Crash struct {
 func (c *Crash) FirstMs() int64 { return c.TimeMs - c.LeadMs }
 
 // Open reports whether it is still unknown what the crash lost.
-func (c *Crash) Open() bool { return !c.Single && c.SettledBy == "" }
+func (c *Crash) Open() bool { return c.SettledBy == "" }
 
 // Same reports whether a list of processes, in the form of Process.String, describes this crash. One process in
 // common is enough, because a process can crash only once. The lists can differ if one copy was taken before the

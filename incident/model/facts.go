@@ -43,6 +43,8 @@ type Facts struct {
 	ShortISR []int32
 	// MayHaveCrashed is the result of Partition.MayHaveCrashed.
 	MayHaveCrashed []BrokerRef
+	// LosesIfAllDown is the result of Partition.LosesIfAllDown.
+	LosesIfAllDown bool `cbor:",omitempty"`
 	// Unchecked are the brokers that are not among the inputs, and whose logs decide what a start truncates.
 	Unchecked []int32
 	// Forked are the followers that keep their diverged records, or lack the latest values of keys, although they follow

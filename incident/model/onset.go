@@ -45,7 +45,7 @@ func (o *Onset) Add(p *Partition) {
 	}
 }
 
-func (c *Crash) isFault() bool { return !c.Past && !c.Single && c.SettledBy != SettledByCleanStart }
+func (c *Crash) isFault() bool { return !c.Past && c.SettledBy != SettledByCleanStart }
 
 // sinceOpenCrash moves the time of a fault back to each earlier crash after which the replicas had not been in sync again.
 // A broker that keeps crashing after a power cut thus begins no new incident.

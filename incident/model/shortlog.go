@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/lists"
+	"kafsck/logdir"
 	"kafsck/replica/copywindow"
 )
 
@@ -46,4 +47,35 @@ func (p *Partition) mayBeInSync(b BrokerRef) bool {
 		return last.Leader >= 0 && b.In(last.ISR)
 	}
 	return slices.ContainsFunc(p.Live(), func(c *Copy) bool { return c.Broker == b })
+}
+
+// LosesIfAllDown reports whether the files also fit a power cut of all nodes, after which Kafka can elect a replica that lacks
+// the last records of another one. A running cluster whose followers lag leaves the same files.
+func (p *Partition) LosesIfAllDown() bool {
+	last := lists.LastOrNil(p.Changes)
+	isLed := last != nil && last.Leader >= 0 && !p.Stale
+	if !isLed || p.PendingCrash() != nil || p.Cluster.showsWhoRan() {
+		return false
+	}
+	// Another replica that is longer than all of these has a loss already.
+	inSync := lists.Filter(p.ReadableLive(), func(c *Copy) bool { return c.Broker.In(last.ISR) })
+	isFlushed := func(c *Copy) bool { return c.Log.Partition.LogDir.CleanShutdown }
+	isShort := func(c *Copy) bool {
+		return slices.ContainsFunc(inSync, func(other *Copy) bool { return Continues(other, c) && !other.Disk.outlasts(c.Disk) })
+	}
+	return !slices.ContainsFunc(inSync, isFlushed) && slices.ContainsFunc(inSync, isShort)
+}
+
+// outlasts reports whether a node still received metadata when another one was copied, or had gone down. Its later records
+// then were not acknowledged by that one.
+func (d *Disk) outlasts(other *Disk) bool {
+	return d.Metadata != nil && other.Metadata != nil && d.Metadata.EndTimeMs-other.Metadata.EndTimeMs > CopySlack.Milliseconds()
+}
+
+// showsWhoRan reports whether a broker is proved to have been running, or the operator has stated who was.
+func (cl *Cluster) showsWhoRan() bool {
+	return cl.Survey != nil || slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
+		w := cl.Disks[b].Window
+		return b.HasPartitions() && (w.State == copywindow.Running || w.Confirmed || copywindow.SeenRunning(b))
+	})
 }

@@ -83,6 +83,8 @@ type Step struct {
 	Decisions []decision.Start `json:"-"`
 	// Why is the reason for a KeepStopped step, which the first line of an answer gives. It is "" once Text has the reason.
 	Why string `json:"-"`
+	// Doubt is the open question that the step settles, if the files alone would pass for OK. It becomes the headline.
+	Doubt string `json:"-"`
 	// Lead is the beginning of Text that comes before the command, if GoOn has added more.
 	Lead string `json:"-"`
 	// Task is how kafsck recover takes the step. If it is nil, a person has to.
@@ -140,4 +142,14 @@ func (l List) Decisions() []decision.Start {
 // Next returns the index of the first step that asks for an action, or -1.
 func (l List) Next() int {
 	return slices.IndexFunc(l, func(s Step) bool { return s.Kind != KeepStopped && !s.IsPremise })
+}
+
+// Doubt returns the first open question of the steps, or "".
+func (l List) Doubt() string {
+	for _, s := range l {
+		if s.Doubt != "" {
+			return s.Doubt
+		}
+	}
+	return ""
 }

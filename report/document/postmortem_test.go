@@ -42,9 +42,9 @@ func TestAStopForARepairIsNotCalledACrash(t *testing.T) {
 	d := &Document{Recovery: &Recovery{Aftermath: new(verdict.Aftermath), WasStopped: func(broker int32) bool { return broker == 1 }}}
 	d.view.Verdict = new(verdict.Case)
 	cluster := new(model.Cluster)
-	d.view.Verdict.Crashes.Add(cluster, "t", "t-0", down(1, 1000))
-	d.later.Crashes.Add(cluster, "t", "t-0", down(1, 2000))
-	d.later.Crashes.Add(cluster, "t", "t-1", down(2, 3000))
+	d.view.Verdict.Crashes.Add(cluster, "t", down(1, 1000))
+	d.later.Crashes.Add(cluster, "t", down(1, 2000))
+	d.later.Crashes.Add(cluster, "t", down(2, 3000))
 	got := d.history(&d.view)
 	for i, want := range []string{"Broker 1 crashed", "Broker 1 went down", "Broker 2 crashed"} {
 		if i >= len(got) || !strings.HasPrefix(got[i], want) {

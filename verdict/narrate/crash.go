@@ -62,7 +62,7 @@ func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	default:
 		inputs = append(inputs, "--acks FILE")
 	}
-	if !serverLogs && some(func(e verdict.CrashEvent) bool { return !e.Pending }) {
+	if !serverLogs && some(verdict.CrashEvent.MayHaveTruncated) {
 		inputs = append(inputs, "--server-log FILE")
 	}
 	return "Otherwise unflushed records may be gone" + words.If(len(inputs) == 0, ", which no input shows.", "; "+words.Join(inputs, " or ")+" can show that.")
@@ -76,37 +76,13 @@ var settledBy = map[string]string{
 	model.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
 }
 
-// CrashRemarks describes the crashes that need no further evidence: those of single replicas, and those that
-// acknowledgements, server logs or settings have resolved.
+// CrashRemarks describes the crashes that acknowledgements, server logs or settings have resolved.
 func CrashRemarks(events []verdict.CrashEvent) (out []string) {
-	single, settled := 0, map[string]int{}
-	var brokers []int32
-	var names []string
-	restarted := true
-	doubt := ""
+	settled := map[string]int{}
 	for _, e := range events {
-		single += e.FirstSingle
-		if e.Single > 0 {
-			if e.MayBeSnapshot() {
-				doubt = ", unless this is a snapshot of a volume in use"
-			}
-			restarted = restarted && !e.Pending
-			brokers = append(brokers, e.Brokers()...)
-			names = append(names, e.SingleNames...)
-		}
 		for by, n := range e.FirstSettled {
 			settled[by] += n
 		}
-	}
-	slices.Sort(names)
-	names = slices.Compact(names)
-	if names = names[:min(len(names), 3)]; single > len(names) {
-		names = append(names, words.Count(single-len(names), "more partition", "more partitions"))
-	}
-	if single > 0 {
-		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. "+
-			"That lost nothing if the machine stayed up (check with `uptime`); otherwise unflushed records are gone, and applications can skip or repeat records.",
-			words.List(names)+words.If(restarted, " had", words.Plural(single, " has", " have")), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", doubt)))
 	}
 	for _, by := range lists.SortedKeys(settled) {
 		if text := settledBy[by]; text != "" {

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/steps"
 	"kafsck/internal/task"
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/verdict"
 	"kafsck/verdict/attempts"
 	"kafsck/verdict/closing"
@@ -121,6 +122,30 @@ func (r *runbook) collectDetail() (ends bool) {
 		return r.addCollections(text, list, &task.Supplement{Leaders: r.Case.NamedLeaders})
 	}
 	return r.Case.TailsHaveDetail() && r.collectTails(nil)
+}
+
+// compareKeys ends the list with the visits that show whether each replica of a compacted partition has the latest value of
+// every key. Only a quick verdict that closes no incident may leave that open.
+func (r *runbook) compareKeys() (ends bool) {
+	names := r.Case.Seen.KeysUncompared
+	closes := r.check() != nil && !r.Case.Closing.Closed
+	isFullVerdict := r.Verb == "" && r.Case.Closing == nil && !r.Case.Quick.Used
+	claimsHealth := closes || (isFullVerdict && r.Case.Class() <= verdict.Warning)
+	changesCluster := r.list.Has(steps.Start, steps.Restore, steps.Abort, steps.ResetGroups) || r.Folder.FromEarlier
+	if len(names) == 0 || !claimsHealth || changesCluster {
+		return false
+	}
+	first := len(r.list)
+	if len(r.Case.Visits) > 0 && r.Attempts.Count(attempts.Supplement) < maxSupplements {
+		r.collectTails(nil)
+	} else {
+		s := r.add(steps.Copy, "copy again", r.Case.Seen.Brokers, "The bundles lack the keys of %s. %s Give collect %s, and no --quick.",
+			words.Few(names, examples), r.newInputs(), visible.Command(repeated("--whole", names)...))
+		s.Task = &task.Collect{InFull: true, Whole: names}
+		r.runAgain()
+	}
+	r.list[first].Doubt = "whether each replica of " + words.Few(names, examples) + " has the latest value of every key"
+	return true
 }
 
 // collectForAcks is collectDetail for --acks. No start waits for it, because it finds no record that could be saved.

@@ -90,7 +90,27 @@ func Decide(s State, q Question) *Answer {
 	if hasFolder && IsOpen(list) {
 		a.Case = verdict.WithOpenSteps(s.Case)
 	}
+	a.Case = verdict.WithDoubt(a.Case, list.Doubt())
+	switch {
+	case q.Verb != "":
+	case ForbidsStart(list):
+		a.Case = verdict.WithHeldStart(a.Case)
+	case startsAfterUnjudgedElection(s.Case, list):
+		a.Case = verdict.WithDoubt(a.Case, "whether a start deletes records: these inputs lack the leader's log")
+	}
 	return a
+}
+
+// LeavesDoubt reports whether a verb that ends with these steps must not exit with 0. A hold without a reason only says that
+// the verb has not examined everything.
+func LeavesDoubt(list steps.List) bool {
+	return (ForbidsStart(list) && list[0].Why != "") || list.Doubt() != ""
+}
+
+// startsAfterUnjudgedElection reports whether a broker may be about to start, although only a missing disk shows what an
+// unclean election has cost.
+func startsAfterUnjudgedElection(c *verdict.Case, list steps.List) bool {
+	return c.Seen.Unclean > 0 && list.Has(steps.KeepStopped, steps.Start)
 }
 
 func stepsFor(s State, q Question) steps.List {

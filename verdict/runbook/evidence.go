@@ -28,6 +28,7 @@ var evidencePhase = phase{
 	always((*runbook).keepDeleted),
 	(*runbook).settleEmptyDisks,
 	(*runbook).stopRestarted,
+	(*runbook).askWhetherAllDown,
 	(*runbook).startBesideLeaders,
 	(*runbook).askWhoRuns,
 	(*runbook).awaitRepairedInputs,

@@ -193,8 +193,7 @@ func (r *facts) predatesRepair() bool { return r.Pending != nil && r.Pending.IsS
 
 // lacksServerLogs reports whether only the server logs can count some loss, and the inputs have none.
 func (r *facts) lacksServerLogs() bool {
-	hasRestarted := slices.ContainsFunc(r.Case.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending })
-	return (hasRestarted || r.Case.UnknownEnd) && !r.ServerLogs
+	return (slices.ContainsFunc(r.Case.Crashes.List(), verdict.CrashEvent.MayHaveTruncated) || r.Case.UnknownEnd) && !r.ServerLogs
 }
 
 func (r *facts) visits(selects func(model.Visit) bool) (brokers []model.BrokerRef) {

@@ -19,6 +19,8 @@ import (
 // maxAwaited is how many steps are named as the reason for an outage.
 const maxAwaited = 3
 
+const deletesUnsaved = "a start can delete records that are not saved yet"
+
 const unknownCost = "What a start now would cost is not known. It may delete the last copy of some records."
 
 // startCost says what the inputs show about a start before the steps are taken.
@@ -46,25 +48,28 @@ func (r *runbook) startCost() string {
 	return "A start now can " + words.List(costs) + words.If(isChecked, ".", ". More may be at risk.")
 }
 
-// whyStopped words the main reason of the decision on some brokers. A harm that is certain comes before a doubt. last are the logs
-// of a last in-sync replica.
-func (r *runbook) whyStopped(brokers []model.BrokerRef, last []verdict.OwnLog) string {
+// whyStopped words the main reason of the decision on some brokers. A harm that is certain comes before a doubt.
+func (r *runbook) whyStopped(brokers []model.BrokerRef) string {
 	own := r.obstacles().For(brokers...)
+	last := r.lastInSync()
+	refetched := own.Logs(decision.Refetch)
 	switch {
 	case len(last) > 0 && len(brokers) == 1 && brokers[0] == last[0].Broker:
 		return "it was the last in-sync replica of " + words.Few(starts.Names(ofUsersFirst(last)), 1) + ", so a start can delete the only copy"
 	case own.Has(decision.Unmet) && !r.hasOnlyCopies():
 		return "a condition of the start does not hold"
 	case own.Has(decision.Unsaved) && r.hasUnkept():
-		return "a start can delete records that are not saved yet"
+		return deletesUnsaved
 	case own.Has(decision.Election) || r.needsExtension():
 		return "Kafka can elect a replica that lacks records"
 	case own.Has(decision.NewDisk, decision.EmptyDisk):
 		return "a log directory is empty"
 	case r.mayFail():
 		return "a start can fail, or put records out of reach"
-	case r.isOnOneMachine && own.Has(decision.Refetch):
-		return "a start would keep the damage in " + words.Few(starts.Names(own.Logs(decision.Refetch)), 1)
+	case r.isOnOneMachine && slices.ContainsFunc(refetched, func(x verdict.OwnLog) bool { return !x.IsMissing }):
+		return "a start would keep the damage in " + words.Few(starts.Names(refetched), 1)
+	case r.isOnOneMachine && len(refetched) > 0:
+		return "it could lead " + words.Few(starts.Names(refetched), 1) + " with an empty log"
 	case len(r.repaired()) > 0 || own.Has(decision.Repair):
 		return "the files need a repair first"
 	}
@@ -73,6 +78,24 @@ func (r *runbook) whyStopped(brokers []model.BrokerRef, last []verdict.OwnLog) s
 		weightiest = weightiest.Without(decision.Unsaved)
 	}
 	return mainReason(weightiest)
+}
+
+// lastInSync returns the logs of which the one broker among the inputs was the last in-sync replica.
+func (r *facts) lastInSync() []verdict.OwnLog {
+	if !r.isOneDisk() {
+		return nil
+	}
+	return r.judgement().LogsOf(model.LastInSync)
+}
+
+// missingDirectories returns the doubt about the partitions that only the checkpoints of that broker list, or "". Without
+// metadata, they may have been lost, deleted on purpose, or left out of a copy.
+func (r *facts) missingDirectories() string {
+	names := starts.Names(r.Metadata.OneDisk.Missing)
+	if len(names) == 0 {
+		return ""
+	}
+	return "what became of " + words.Few(names, examples) + ": the checkpoints list records, but these inputs have no such directory"
 }
 
 func (r *runbook) hasUnkept() bool { return len(r.unkept()) > 0 || (r.hasUnsaved() && !r.exportsLater) }

@@ -164,12 +164,47 @@ func (x *InPlace) Steps(waiting []*plan.Action) steps.List {
 		}
 		r.list = ToVerdict(x.Commands)
 	}
-	if len(r.toStart) > 0 && len(r.list) > 0 && !r.list.Has(steps.Start) {
-		var first steps.List
-		addTo(&first, steps.KeepStopped, "keep stopped", r.toStart, "Keep %s stopped for now.", r.nodes(r.toStart))
-		r.list = append(first, r.list...)
-	}
+	r.list = append(x.keepStopped(r), r.list...)
 	return r.withDecisions(r.secured(afterLostFound(x.State, r.list)))
+}
+
+// keepStopped returns the first step. It has a reason if the verdict would still say DO NOT START after this run.
+func (x *InPlace) keepStopped(r *runbook) (list steps.List) {
+	if len(r.toStart) == 0 || len(r.list) == 0 {
+		return nil
+	}
+	if r.list.Has(steps.Start) {
+		r.isOnOneMachine = true
+		return lists.Without(r.keepStopped(true), func(s steps.Step) bool { return s.IfDown })
+	}
+	s := addTo(&list, steps.KeepStopped, "keep stopped", r.toStart, "Keep %s stopped for now.", r.nodes(r.toStart))
+	s.Nodes = r.nodes(r.toStart)
+	s.Why = x.dangerBesidesRepair(r)
+	return list
+}
+
+// dangerBesidesRepair says what a start can cost although the repair is done, or returns "". The logs that the plan changes
+// were judged before that, so they show no such danger.
+func (x *InPlace) dangerBesidesRepair(r *runbook) string {
+	changed := map[string]bool{}
+	for _, a := range r.Planned.Plan.Actions {
+		changed[a.Partition] = changed[a.Partition] || a.ChangesLogs()
+	}
+	inCluster := r.ownRoute() == starts.NoRoute && !r.Case.LacksReplicas()
+	isUnchanged := func(records model.RecordRange) bool { return !changed[records.Partition] }
+	switch {
+	case len(r.lastInSync()) > 0:
+		return r.whyStopped(r.toStart)
+	case !inCluster:
+		return ""
+	case slices.ContainsFunc(r.unkept(), isUnchanged):
+		return deletesUnsaved
+	}
+	standing := r.judgement().Weightiest(r.toStart...).Of(decision.UncheckedDisks, decision.NoMetadata, decision.NoQuorum, decision.EmptyDisk, decision.NewDisk, decision.DeadNode)
+	if r.needsExtension() || r.orderMatters() {
+		standing = append(standing, starts.Obstacle{Kind: decision.Election})
+	}
+	return words.When(len(standing) > 0 && x.Rest == "", mainReason(standing))
 }
 
 // askToApply adds the command that applies the waiting actions. It confirms those that the operator has confirmed in this

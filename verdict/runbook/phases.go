@@ -146,7 +146,7 @@ func (r *runbook) current() steps.List {
 		if s.ChecksStart || s.IsEpilogue {
 			continue
 		}
-		list = append(list, steps.Step{Kind: s.Kind, Brokers: s.Brokers, Title: s.Title, Text: words.Capital(s.Title) + ".", IsLater: true})
+		list = append(list, steps.Step{Kind: s.Kind, Brokers: s.Brokers, Title: s.Title, Text: words.Capital(s.Title) + ".", IsLater: true, Doubt: s.Doubt})
 	}
 	return r.withDecisions(r.secured(list))
 }

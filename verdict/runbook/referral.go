@@ -2,6 +2,7 @@ package runbook
 
 import (
 	"cmp"
+	"slices"
 
 	"kafsck/internal/steps"
 	"kafsck/internal/visible"
@@ -24,6 +25,17 @@ func StartWarning(s State, list steps.List) string {
 		return "If " + narrate.Brokers(s.Wait.MayBeDown) + words.Plural(n, " is down, keep it", " are down, keep them") + " stopped" + startRisk
 	}
 	return ""
+}
+
+// WithWarningAsText returns the steps of a verb that has no headline for the Warning, so that the first step has to give it.
+func WithWarningAsText(list steps.List) steps.List {
+	word, brokers := Warning(list)
+	if word == "" || list[0].Why == "" {
+		return list
+	}
+	list = slices.Clone(list)
+	list[0].Text = word + " " + brokers + "."
+	return list
 }
 
 // Referral returns the last lines of a verb that answers a question: the warning, which may be "", and the command of

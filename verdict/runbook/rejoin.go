@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/task"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/verdict"
 	"kafsck/verdict/starts"
@@ -55,6 +56,7 @@ func (r *runbook) rejoin(b model.BrokerRef) {
 	if moved := r.ownLogs(decision.Refetch); len(entriesOf(moved)) > 0 {
 		s.GoOn("If a moved partition does not get in sync, give kafsck the leader's log directory and ASIDE.")
 	}
+	r.recordOwnCrash()
 }
 
 // keepBeforeStart adds the keeping of the ends. If the leaders are known to have them, the start does not depend on its result.
@@ -78,15 +80,29 @@ func (r *runbook) makeRoom(b model.BrokerRef) {
 	}
 }
 
-// offerComparison names the compacted logs that may have missed tombstones. An old copy looks the same, so it is optional.
+// longestRestartMs is how long a broker may be down in a rolling restart, which no short delete.retention.ms must stop.
+const longestRestartMs = 3600_000
+
+// offerComparison names the compacted logs that may have missed tombstones. Only the broker's own directories prove a long
+// absence. An old copy looks the same, so the comparison is optional there.
 func (r *runbook) offerComparison() {
-	if logs := r.judgement().MayHaveMissedTombstones(r.NowMs); len(logs) > 0 {
-		s := r.add(steps.Inspect, "compare the compacted logs", nil,
-			"After an outage longer than delete.retention.ms, deleted keys of %s can return. Compare:", words.Few(starts.Names(ofUsersFirst(logs)), 1))
-		s.GoOn("LEADERS are copies of the leaders' files.")
-		s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("", r.Lasting...)
-		s.Optional = true
-		s.Task = new(task.Notice)
+	disk := &r.Metadata.OneDisk
+	logs := r.judgement().MayHaveMissedTombstones(disk.DownForMs)
+	isProved := len(logs) > 0 && disk.DownForMs > longestRestartMs
+	if !isProved && disk.StoppedMs > 0 {
+		logs = r.judgement().MayHaveMissedTombstones(r.NowMs - disk.StoppedMs)
+	}
+	if len(logs) == 0 {
+		return
+	}
+	names := words.Few(starts.Names(ofUsersFirst(logs)), 1)
+	s := r.add(steps.Inspect, "compare the compacted logs", nil, "After an outage longer than delete.retention.ms, deleted keys of %s can return. Compare:", names)
+	s.GoOn("LEADERS are copies of the leaders' files.")
+	s.Command = OnPaths(append(slices.Clone(r.Paths), "LEADERS")...)("", r.Lasting...)
+	s.Optional = !isProved
+	s.Task = new(task.Notice)
+	if isProved {
+		s.Doubt = "whether this broker has missed tombstones of " + names + ": it has been down for longer than delete.retention.ms"
 	}
 }
 
@@ -163,7 +179,20 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 	if !slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
 		s.Instead = []steps.Alternative{r.alternative("That assumes that the others run. If all are down, start none, and run:", task.Verdict, "--stopped")}
 	}
+	r.recordOwnCrash()
 	return true
+}
+
+// recordOwnCrash adds the step that ends the doubt about a crashed broker's only replicas, for a list that leads to no closing check.
+func (r *runbook) recordOwnCrash() {
+	if !slices.ContainsFunc(r.Case.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Single > 0 }) {
+		return
+	}
+	known := visible.Word(r.Out(knownFile))
+	s := r.add(steps.Close, closeTitle, nil, "Record the crash of the only replicas, so that it is not reported again.")
+	s.Command = r.Again("loss", "--json") + " > " + known
+	s.GoOn("Then give later runs --known " + known + ".")
+	s.Task = new(task.Notice)
 }
 
 // hasOnlyToStart reports whether the later phases would have no step but the start of one broker.

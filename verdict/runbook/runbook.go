@@ -191,13 +191,7 @@ func (r *runbook) isIncident() bool {
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
 func (r *runbook) keepStopped(ended bool) (list steps.List) {
-	var last []verdict.OwnLog
-	if r.isOneDisk() {
-		last = r.judgement().LogsOf(model.LastInSync)
-	}
-	changesFiles := slices.ContainsFunc(r.list, func(s steps.Step) bool { return (s.Kind == steps.Manual || s.Kind == steps.Format) && !s.Optional })
-	onlyStarts := r.list.Has(steps.Start) && !changesFiles && len(last) == 0
-	if r.isOnOneMachine && (onlyStarts || r.list.Has(steps.Stop)) {
+	if r.isOnOneMachine && (r.onlyStarts() || r.list.Has(steps.Stop)) {
 		return nil
 	}
 	isRunning := func(b model.BrokerRef) bool { return r.Nodes.HasProcess(b) || slices.Contains(r.Running, b.ID) }
@@ -216,7 +210,8 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 		s := addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", r.nodes(brokers), words.If(r.list.Has(steps.Start, steps.Repair), "until a step says otherwise", "for now"))
 		s.Nodes = r.nodes(brokers)
 		s.StartCost = r.startCost()
-		s.Why = r.whyStopped(brokers, last)
+		s.Why = r.whyStopped(brokers)
+		s.Doubt = r.missingDirectories()
 	}
 	if n := len(unsure); n > 0 {
 		addTo(&list, steps.KeepStopped, "keep stopped", unsure, "If %s stopped.", narrate.Brokers(unsure)+words.Plural(n, " is down, keep it", " are down, keep them")).IfDown = true
@@ -227,6 +222,12 @@ func (r *runbook) keepStopped(ended bool) (list steps.List) {
 		s.Instead = r.ifDown(assumed)
 	}
 	return list
+}
+
+// onlyStarts reports whether the steps for one node lead to a start that needs no warning.
+func (r *runbook) onlyStarts() bool {
+	changesFiles := slices.ContainsFunc(r.list, func(s steps.Step) bool { return (s.Kind == steps.Manual || s.Kind == steps.Format) && !s.Optional })
+	return r.list.Has(steps.Start) && !changesFiles && len(r.lastInSync()) == 0
 }
 
 // assumedRunning returns the brokers that the first list of an incident leaves running, although their state is unknown
@@ -252,7 +253,15 @@ func Warning(list steps.List) (word, brokers string) {
 	if isCuredByStart(list) {
 		return "KEEP THE EVIDENCE", "first, and then start " + who
 	}
-	return "DO NOT START", who + " yet" + words.Prefixed(": ", list[0].Why)
+	return doNotStart, who + " yet" + words.Prefixed(": ", list[0].Why)
+}
+
+const doNotStart = "DO NOT START"
+
+// ForbidsStart reports whether the Warning of a list is DO NOT START.
+func ForbidsStart(list steps.List) bool {
+	word, _ := Warning(list)
+	return word == doNotStart
 }
 
 // isCuredByStart reports whether only the keeping comes before one start, which is predicted to lose nothing.

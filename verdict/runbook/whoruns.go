@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/task"
 	"kafsck/internal/words"
@@ -48,15 +49,34 @@ func (r *runbook) askWhoRuns() (ends bool) {
 		r.wait.MayBeDown = verdict.Union(r.wait.MayBeDown, suspects...)
 		why = "A log ends below its own high watermark, as after a power cut. If all brokers went down, Kafka can elect that log, and the others then truncate theirs."
 	}
-	n := len(unsure)
-	if n == 0 {
+	if len(unsure) == 0 {
 		return false
 	}
+	r.addWhoRuns(unsure, why)
+	return true
+}
+
+// askWhetherAllDown ends the list with that question if it decides between an all-clear and records at risk.
+func (r *runbook) askWhetherAllDown() (ends bool) {
+	names := r.restart.LoseIfAllDown
+	unsure := lists.Without(r.Case.Seen.Brokers, r.Nodes.IsStopped)
+	claimsHealth := slices.Contains([]string{"", "loss", "predict start"}, r.Verb) && r.Case.Class() <= verdict.Warning
+	if !claimsHealth || len(names) == 0 || len(unsure) == 0 {
+		return false
+	}
+	r.wait.MayBeDown = verdict.Union(r.wait.MayBeDown, unsure...)
+	s := r.addWhoRuns(unsure, "Followers that lag leave the same files as a power cut of all nodes.")
+	s.Doubt = "whether the brokers ran: if all were down, a start can truncate the last records of " + words.Few(names, examples)
+	return true
+}
+
+func (r *runbook) addWhoRuns(unsure []model.BrokerRef, why string) *steps.Step {
+	n := len(unsure)
 	s := r.add(steps.AddInput, whoRunsTitle, unsure, "Say whether %s running when %s copied. %s",
 		narrate.Brokers(unsure)+words.Plural(n, " was", " were"), words.Plural(n, "it was", "they were"), why)
 	s.Question = true
 	s.Instead = append([]steps.Alternative{r.alternative("If so:", task.Verdict, "--running", words.Join(ids(unsure), ","))}, r.ifDown(unsure)...)
-	return true
+	return s
 }
 
 // ifDown returns the commands with which the operator says that brokers of an unknown state were down.
@@ -73,6 +93,7 @@ func (r *facts) ifDown(unsure []model.BrokerRef) []steps.Alternative {
 func (r *runbook) premise() (list steps.List) {
 	isAllClear := r.Case.Class() <= verdict.Warning && !r.Case.NotCompared() && r.Case.Closing == nil
 	claimsHealth := (r.Verb == "" || r.Verb == "loss") && !r.list.Has(steps.Keep) // a folder asks by itself
+	claimsHealth = claimsHealth && r.list.Doubt() == ""
 	isShown := r.Stopped || len(r.toStart) > 0 || slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning)
 	if !isAllClear || !claimsHealth || isShown || r.IsForReport {
 		return nil

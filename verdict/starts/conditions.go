@@ -115,10 +115,10 @@ func (j *Judgement) lastCopySafe() []decision.Condition {
 	return []decision.Condition{c}
 }
 
-// MayHaveMissedTombstones returns the compacted logs whose leaders may have removed tombstones that this broker has never fetched.
-func (j *Judgement) MayHaveMissedTombstones(nowMs int64) []verdict.OwnLog {
-	stoppedMs := j.facts.Metadata.OneDisk.StoppedMs
+// MayHaveMissedTombstones returns the compacted logs whose leaders may have removed tombstones that this broker has never fetched
+// in an absence of some length.
+func (j *Judgement) MayHaveMissedTombstones(absenceMs int64) []verdict.OwnLog {
 	return lists.Filter(j.unmoved(), func(x verdict.OwnLog) bool {
-		return x.KeepsTombstonesMs != nil && stoppedMs > 0 && nowMs-stoppedMs > *x.KeepsTombstonesMs
+		return x.KeepsTombstonesMs != nil && absenceMs > *x.KeepsTombstonesMs
 	})
 }

@@ -147,11 +147,10 @@ func TestTheMarkerIsEmptiedOnlyIfThatHelps(t *testing.T) {
 
 func TestOnlyALongAbsenceMayMissTombstones(t *testing.T) {
 	f := oneDisk(model.OwnLog{KeepsTombstonesMs: new(int64(100))}, model.OwnLog{}, model.OwnLog{KeepsTombstonesMs: new(int64(100)), AtStart: model.KeepsHole})
-	f.Metadata.OneDisk.StoppedMs = 1000
 	j := Judge(f)
-	for nowMs, want := range map[int64][]string{1100: nil, 1101: {"a-0"}} {
-		if got := Names(j.MayHaveMissedTombstones(nowMs)); !slices.Equal(got, want) {
-			t.Errorf("at %d: got %q, want %q", nowMs, got, want)
+	for absenceMs, want := range map[int64][]string{100: nil, 101: {"a-0"}} {
+		if got := Names(j.MayHaveMissedTombstones(absenceMs)); !slices.Equal(got, want) {
+			t.Errorf("after %d ms: got %q, want %q", absenceMs, got, want)
 		}
 	}
 }
