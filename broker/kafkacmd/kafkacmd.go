@@ -5,6 +5,7 @@ package kafkacmd
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"kafsck/broker"
 )
@@ -45,6 +46,12 @@ func tool(name string, viaBroker bool, args ...string) []string {
 // Describe shows leaders and in-sync replicas.
 func Describe(v broker.Version, args ...string) []string {
 	return append(tool("kafka-topics.sh", TopicsViaBroker.In(v), "--describe"), args...)
+}
+
+// TopicPattern returns the value of --topic that matches only some topics. Except with --create, kafka-topics.sh takes a regular
+// expression, and so does kafka-get-offsets.sh.
+func TopicPattern(topics ...string) string {
+	return strings.ReplaceAll(strings.Join(topics, "|"), ".", "[.]")
 }
 
 // Alter changes the configuration of an entity; the empty name is the cluster's default.

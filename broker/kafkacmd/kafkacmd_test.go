@@ -50,3 +50,15 @@ func TestDeleteRecordsUsesAFileOnOldReleases(t *testing.T) {
 		}
 	}
 }
+
+func TestADotInATopicMatchesOnlyADot(t *testing.T) {
+	if got := TopicPattern("pay.eu", "t"); got != "pay[.]eu|t" {
+		t.Error(got)
+	}
+}
+
+func TestTheClusterToolGetsTheFlagOfEveryRelease(t *testing.T) {
+	if got := Secured(Secured(ClusterID(), "file"), "another"); got != ClusterID()+" --config file" {
+		t.Error(got)
+	}
+}

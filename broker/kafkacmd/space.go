@@ -47,5 +47,5 @@ func DeleteRecords(v broker.Version, starts []LogStart) string {
 
 // LatestTiered shows the last offset in remote storage of each partition. It needs TieredOffsets.
 func LatestTiered(topic string) []string {
-	return tool("kafka-get-offsets.sh", true, "--topic", topic, "--time", "latest-tiered")
+	return tool("kafka-get-offsets.sh", true, "--topic", TopicPattern(topic), "--time", "latest-tiered")
 }

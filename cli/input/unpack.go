@@ -14,6 +14,7 @@ import (
 	"kafsck/format/bundle"
 	"kafsck/internal/exit"
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/verdict"
 )
@@ -43,9 +44,10 @@ func unpackFirst(packed []*archive.Archive, typed func(host string) (string, boo
 		return nil
 	}
 	u := PlanUnpacking(packed, typed)
+	hasTar := slices.ContainsFunc(packed, func(a *archive.Archive) bool { return !a.Zip })
 	return exit.Usagef("%s is an archive, and a repair needs directories: unpack it first", packed[0].Path).
 		Hint("%s", strings.Join(u.Steps, " && ")).
-		Hint("then use the directories in %s instead", u.folder)
+		Hint("then use the directories in %s instead%s", u.folder, words.When(hasTar, "; sparse files and zstd need GNU tar"))
 }
 
 // ArchivesOf returns the archives that hold log directories of c.

@@ -29,6 +29,7 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 			f.Next = advice
 			continue
 		}
+		ifZooKeeper := words.When(!showsKRaft(cl, b), " With ZooKeeper, write version=0, and broker.id in place of node.id.")
 		var lines []finding.Evidence
 		settings, lacks := []string{"version=1"}, []string{}
 		add := func(setting, source string) {
@@ -61,7 +62,7 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 		}
 		if len(lines) == 0 {
 			f.ByHand = "No input has this node's ids. Write a new file with version=1, the node.id from server.properties, and the cluster.id from meta.properties " +
-				"of any other node in the cluster."
+				"of any other node in the cluster." + ifZooKeeper
 			f.Next = f.ByHand + " Or add another disk of this broker to the inputs. Then kafsck repair plan writes the file (this needs --confirm)."
 			continue
 		}
@@ -85,7 +86,14 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 		if b.IDSource == "folder name" {
 			f.Next += " The node.id is only a guess from the folder name. If server.properties has another, write that one."
 		}
+		f.Next += ifZooKeeper
 	}
+}
+
+// showsKRaft reports whether some file proves that a node runs without ZooKeeper, which demands version 0 of meta.properties.
+func showsKRaft(cl *model.Cluster, b *logdir.Broker) bool {
+	isKRaft := func(d *logdir.LogDir) bool { return d.Metadata != nil || (d.HasMeta() && d.Meta.Version >= 1) }
+	return slices.ContainsFunc(b.Dirs, isKRaft) || slices.ContainsFunc(cl.LogDirs(), isKRaft)
 }
 
 // identityOfOnlyNode says what meta.properties needs on a node that is the only broker and voter of its metadata log, and

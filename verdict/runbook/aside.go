@@ -74,10 +74,10 @@ func (r *runbook) copyTruncated(b model.BrokerRef) {
 		return len(x.TruncatedFiles) > 0 && !slices.Contains(moved, x.Name)
 	}))
 	for dir, logs := range groups.All {
-		command := []string{"cp", "-p", "--parents", "--"}
+		var files []string
 		for _, x := range logs {
 			for _, name := range x.TruncatedFiles {
-				command = append(command, x.Name+"/"+name)
+				files = append(files, x.Name+"/"+name)
 			}
 		}
 		isNeeded := !r.list.Has(steps.Keep) || slices.ContainsFunc(logs, func(x verdict.OwnLog) bool { return x.AreTruncatedLeftOut })
@@ -85,8 +85,13 @@ func (r *runbook) copyTruncated(b model.BrokerRef) {
 			"kafsck dump --records shows them. If Kafka has already removed them, go on."
 		s := r.addInLogDir(b, "copy the truncated segments", text, dir, true)
 		s.Optional = !isNeeded
-		s.Command = withFolder(folder, "cd "+visible.Word(r.pathOfLogDir(dir))+" && "+visible.Command(append(command, folder)...))
+		s.Command = copyCommand(r.pathOfLogDir(dir), folder, files)
 	}
+}
+
+// copyCommand returns the command that copies some files of a log directory into a folder, with their directories.
+func copyCommand(dir, folder string, files []string) string {
+	return withFolder(folder, "cd "+visible.Word(dir)+" && "+visible.Command(slices.Concat([]string{"cp", "-p", "--parents", "--"}, files, []string{folder})...))
 }
 
 func byLogDir(logs []verdict.OwnLog) (groups lists.Groups[string, verdict.OwnLog]) {

@@ -58,7 +58,7 @@ func (r *runbook) describe(args ...string) string {
 // describeLogs returns the command that shows the leaders of some partitions. The tool takes a regular expression.
 func (r *runbook) describeLogs(partitions []string) string {
 	if topics := fewTopics(partitions); len(topics) > 0 {
-		return r.describe("--topic", strings.Join(topics, "|"))
+		return r.describe("--topic", kafkacmd.TopicPattern(topics...))
 	}
 	return r.describe()
 }

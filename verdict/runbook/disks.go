@@ -57,7 +57,7 @@ func (r *runbook) rescue() (ends bool) {
 		for i, file := range x.Files {
 			old, rescued := path.Join(from, file), path.Join("NEW-DIR", file)
 			s.Command += "; " + visible.Command("ddrescue", "-d", "-b", "4096", "-r3", old, rescued, fmt.Sprintf("rescue-%s-%s-%d.map", name, path.Base(from), i+1)) +
-				" && " + visible.Command("cp", "-a", "--attributes-only", old, rescued)
+				" && " + copyOwnerAndTime(old, rescued)
 		}
 	}
 	s := r.add(steps.AddInput, "use the rescued copy", nil, "Run this again with the copy in place of that directory. The broker will start on the copy too.")
@@ -68,6 +68,10 @@ func (r *runbook) rescue() (ends bool) {
 		s.Instead = []steps.Alternative{{Text: "Or give up the unreadable bytes, and plan the repair from here:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
 	}
 	return true
+}
+
+func copyOwnerAndTime(from, to string) string {
+	return copyOwner(from, to) + " && " + visible.Command("touch", "-r", from, to)
 }
 
 // freeSpace adds a step that runs kafsck usage on each broker that a full disk has stopped.

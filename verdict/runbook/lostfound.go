@@ -131,6 +131,11 @@ func (r *runbook) moveBack(f *unnamed.Folder) {
 	r.nameUnplaced(f)
 }
 
+// copyOwner returns the command that gives a file the owner of another. BusyBox has no chown --reference.
+func copyOwner(from, to string) string {
+	return `chown "$(` + visible.Command("stat", "-c", "%u:%g", from) + `)" ` + visible.Word(to)
+}
+
 // commandToRestore never overwrites a file. A directory that it makes gets the owner of the log.
 func commandToRestore(f *unnamed.Folder, l unnamed.Log, isFirst bool) string {
 	from := func(m unnamed.Move) string { return filepath.Join(f.Path, m.From) }
@@ -138,7 +143,7 @@ func commandToRestore(f *unnamed.Folder, l unnamed.Log, isFirst bool) string {
 	logDir := cmp.Or(f.LogDir, filepath.Join(filepath.Dir(f.Path), "LOGDIR"))
 	var commands []string
 	makeDir := func(dir string) {
-		commands = append(commands, visible.Command("mkdir", "-p", dir), visible.Command("chown", "--reference", from(l.Moves[0]), dir))
+		commands = append(commands, visible.Command("mkdir", "-p", dir), copyOwner(from(l.Moves[0]), dir))
 	}
 	if f.Dir == nil && isFirst {
 		makeDir(logDir)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"kafsck/broker/kafkacmd"
 	"kafsck/cmd/kafsck-restore/restore"
 	"kafsck/format/incidentdir"
 	"kafsck/internal/lists"
@@ -49,7 +50,7 @@ func (s *session) remedies(problems []restore.Problem, viaZooKeeper bool) (list 
 				Command: s.kafkaTool("kafka-topics.sh", "--create", "--topic", p.Topic, "--partitions", partitions)})
 		case p.Partitions > 0:
 			list = append(list, steps.Step{Kind: steps.Setting, Title: "add partitions", Text: "Add partitions to " + p.Topic + ".",
-				Command: s.kafkaTool("kafka-topics.sh", "--alter", "--topic", p.Topic, "--partitions", partitions)})
+				Command: s.kafkaTool("kafka-topics.sh", "--alter", "--topic", kafkacmd.TopicPattern(p.Topic), "--partitions", partitions)})
 		case p.Setting == "":
 			byHand = true
 		default:
