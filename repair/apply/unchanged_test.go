@@ -251,3 +251,14 @@ func (s *stopAfterMove) Rename(from, to string) error {
 	}
 	return err
 }
+
+func TestUndoPassesOverTheFolderOfARunThatWasKilledEarly(t *testing.T) {
+	t.Parallel()
+	c := newInPlaceCase(t)
+	root, backup := c.repaired(t)
+	id := strings.TrimPrefix(backup, root+beforeID)
+	must(t, os.Mkdir(root+beforeID+strings.Repeat("0", len(id)), 0o755))
+	_, err := undo(t.Context(), quick{}, root)
+	must(t, err)
+	sameTree(t, "undone", sumTree(t, root), c.old)
+}

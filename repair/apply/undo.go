@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 )
@@ -305,6 +306,14 @@ func (j *journal) changes(abs string) bool {
 }
 
 func onlyBackup(path string, found []backup) (backup, error) {
+	// A run that was killed before it wrote its journal leaves a folder, and has changed nothing.
+	repairs := lists.Filter(found, func(b backup) bool {
+		holdsOriginals, err := b.holdsOriginals()
+		return holdsOriginals || err != nil
+	})
+	if len(repairs) > 0 {
+		found = repairs
+	}
 	switch len(found) {
 	case 0:
 		return "", refused("%s was not repaired in place: there is no journal in it or next to it (DIR.kafsck-ID/%s)", path, journalName)
