@@ -64,10 +64,22 @@ func SpaceSigns(l *replica.Log) (out []SpaceSign) {
 	return out
 }
 
+// ampleSpace is ten segments of the default size.
+const ampleSpace = 10 << 30
+
+// hasAmpleSpace reports whether a broker's own disk has much room now. A power cut leaves the same signs as a full disk.
+func hasAmpleSpace(d *logdir.LogDir) bool {
+	isOwn := d.InPlaceSinceMs() > 0 && d.Space != nil && !d.Space.Shared
+	return isOwn && d.Space.Free > ampleSpace && !d.Space.NoInodes
+}
+
 // OutOfSpace reports a full disk from the signs in one log directory. It requires signs in several partitions,
 // including a torn batch and one other kind. One kind is not enough: a kill leaves torn batches too, and an empty
 // segment or an unfinished checkpoint may be old.
 func OutOfSpace(d *logdir.LogDir, name string, signs []SpaceSign) []finding.Finding {
+	if hasAmpleSpace(d) {
+		return nil
+	}
 	partitions, kinds := map[string]bool{}, map[string]int{}
 	var first, last time.Time
 	for _, x := range signs {
