@@ -134,6 +134,7 @@ func (t *openTxn) over() bool { return t.p.CurrentTxnFirstOffset != t.first }
 // completed describes a transaction that a marker has ended, like Kafka's CompletedTxn.
 type completed struct {
 	first, firstRecords int64 // -1 if the log has no such batch
+	last                int64 // the last offset of the producer's batches, or -1
 	aborted             bool
 	lastStable          int64
 }
@@ -213,7 +214,7 @@ func (p *Producer) newEpoch(epoch int16) {
 // applyMarker ends a producer's transaction. It follows Kafka's ProducerAppendInfo.appendEndTxnMarker,
 // ProducerStateEntry.update and ProducerStateManager.lastStableOffset.
 func (s *Producers) applyMarker(p *Producer, h *batch.Header, c *batch.Control, timestamp int64) completed {
-	done := completed{first: p.CurrentTxnFirstOffset, firstRecords: p.TxnFirstRecords, aborted: c.Type == batch.ControlAbort}
+	done := completed{first: p.CurrentTxnFirstOffset, firstRecords: p.TxnFirstRecords, last: p.LastOffset, aborted: c.Type == batch.ControlAbort}
 	if p.open() {
 		s.opened--
 	}

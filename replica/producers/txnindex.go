@@ -112,6 +112,10 @@ func (w *Watcher) checkTxns(h *batch.Header, last int64, done *completed) error 
 		// cleaner removed them together with the entry.
 		return nil
 	}
+	// Nor does one whose records were all deleted before its marker came, because a restart forgets it.
+	if start := w.CheckpointedStart; 0 <= done.last && done.last < start && start < h.BaseOffset {
+		return nil
+	}
 	kind := anomaly.TxnIndexMismatch
 	if !c.OK && !w.Closed(w.seg) {
 		kind = anomaly.TxnIndexBehind
