@@ -46,6 +46,7 @@ func (s *session) askCluster(ctx context.Context) error {
 	if b.IDKnown {
 		s.question = questionAbout(cl, b)
 		cl.Survey, err = s.survey(ctx)
+		cl.Probe = clusterOf(s.req).Prober()
 	}
 	if _, isUsage := errors.AsType[*exit.UsageError](err); isUsage {
 		return err

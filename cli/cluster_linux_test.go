@@ -13,6 +13,7 @@ import (
 	"kafsck/format/restorecall"
 	"kafsck/internal/buildinfo"
 	"kafsck/internal/fixture"
+	"kafsck/internal/words"
 )
 
 const asking = " --bootstrap-server kafka-1:9092"
@@ -181,6 +182,26 @@ func TestRepairMovesALogAside(t *testing.T) {
 	requireSameContents(t, "after the undo", contentsOf(t, filepath.Join(b.dir, "orders-1")), damaged)
 }
 
+func TestTheStartNamesAnUnprovedSettingOfUncleanElections(t *testing.T) {
+	const line = "If a controller's own file has unclean.leader.election.enable=true, first set it to false for orders"
+	for _, isFromBroker := range []bool{true, false} {
+		b := newAskedBroker(t).own()
+		b.flipBit()
+		b.Partitions["orders-1"].Settings.IsUncleanFromBroker = isFromBroker
+		b.expect("repair --yes --confirm refetch", 0, "refetch: moves", "Start broker 2", words.When(!isFromBroker, "!")+line)
+	}
+}
+
+func TestRepairLeavesALogOfAnEarlierTopicToTheStart(t *testing.T) {
+	b := newAskedBroker(t).own()
+	b.flipBit()
+	editing("payments-0/*.log", 1, withFlippedBit)(t, b.dir)
+	b.Partitions["orders-1"].TopicID = "AAAAAAAAAAAAAAAAAAAAAg"
+	if b.expect("repair --yes --confirm refetch", 0, "refetch: moves", "Start broker 2", "!mv --"); !b.hasLog() {
+		t.Error("the log was moved")
+	}
+}
+
 func TestRepairMovesDamagedMetadataAside(t *testing.T) {
 	for _, c := range []struct {
 		moved string
@@ -261,6 +282,11 @@ func TestVerdictAfterTheStart(t *testing.T) {
 	b.Partitions["elsewhere-0"] = b.Partitions["orders-0"]
 	b.expect("verdict", 2, "!DONE", "all log directories")
 	delete(b.Partitions, "elsewhere-0")
+	log := b.Partitions["orders-1"].Log
+	log.HighWatermark = log.End
+	b.expect("verdict", 2, "^CATCHING UP", "!DONE", "!You may delete")
+	b.Partitions["orders-1"].OwnEnd = log.End // it has fetched them since its files were listed
+	b.expect("verdict", 0, "^DONE")
 	b.Partitions["orders-1"].ISR = []int32{1, 3}
 	b.expect("verdict", 2, "^CATCHING UP", `orders-1 \(10 offsets behind\)`)
 	delete(b.Partitions, "orders-1")

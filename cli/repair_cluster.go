@@ -22,6 +22,7 @@ import (
 	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
+	"kafsck/verdict"
 	"kafsck/verdict/runbook"
 	"kafsck/verdict/starts"
 )
@@ -32,6 +33,9 @@ const asideFlag = "aside"
 
 // keepingTime is generous, because no service manager waits for this run.
 const keepingTime = 10 * time.Minute
+
+// isKeptByStart is false for the log of a topic that was created again, which the start renames to -stray.
+func isKeptByStart(x verdict.AskedReplica) bool { return !x.IsReplaced() }
 
 // checkAside resolves the folder of --aside.
 func (x *pathRepair) checkAside(s *session) (err error) {

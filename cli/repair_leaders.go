@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/cli/console"
+	"kafsck/format/restorecall"
 	"kafsck/internal/lists"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -20,20 +21,21 @@ const maxElections = 2
 // askLeaders lets the next plan fetch batches. The result removes them.
 func (x *pathRepair) askLeaders() (remove func()) {
 	batches := clusterOf(x.req).NewBatches()
-	x.plan.leaders = &repair.Leaders{Fetch: batches.Fetch, Files: batches, Failed: x.unapplied, IsLastTry: x.elections == maxElections}
+	x.plan.leaders = &repair.Leaders{Fetch: batches.Fetch, Files: batches, IsLastTry: x.elections == maxElections}
 	return func() { _ = batches.Close() } // the file has no name, and was only read
 }
 
-// giveUpPatches notes the logs whose patch is the cause of a failed run, and reports whether there are any. Nothing was changed
-// then, and a new plan moves them aside.
-func (x *pathRepair) giveUpPatches(plan *plan.Plan, err error) bool {
+// giveUpRepairs notes the logs whose repair is the cause of a failed run and that another broker leads, and reports whether there
+// are any. Nothing was changed then, and a new plan moves them aside.
+func (x *pathRepair) giveUpRepairs(p *plan.Plan, survey *restorecall.Survey, err error) bool {
 	failed, isFailed := errors.AsType[*apply.Failed](err)
 	_, isFull := errors.AsType[*apply.NoSpace](err)
 	before := len(x.unapplied)
-	for a := range plan.Carried() {
+	for a := range p.Carried() {
 		switch {
-		case !a.FromLeader:
-		case isFull:
+		case !x.plan.movesAside || survey == nil || !survey.IsLedElsewhere(a.Partition):
+		case a.Kind == plan.Refetch:
+		case isFull && a.FromLeader:
 			x.unapplied[a.Partition] = "the disk has no room for it"
 		case isFailed && (failed.Partition == a.Partition || failed.Partition == ""):
 			x.unapplied[a.Partition] = failed.What

@@ -182,6 +182,12 @@ func TestPatchLeavesATornEndToTheStart(t *testing.T) {
 	b.requireOldBytes()
 }
 
+func TestDamageThatTheStartCutsOffIsNoFailure(t *testing.T) {
+	b := newLedBroker(t, killedBroker)
+	editing("orders-1/*.log", -1, withFlippedBit)(t, b.dir)
+	b.expect("repair --yes", 0, "Start broker 2", "!IN PART", "!refetch")
+}
+
 func TestPatchBeginsAtTheLeadersLogStart(t *testing.T) {
 	b := newLedBroker(t, killedBroker)
 	allOf(removing("orders-1/*.log", 0), removing("orders-1/*.log", 0))(t, b.dir)

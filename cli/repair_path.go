@@ -20,6 +20,7 @@ import (
 	"kafsck/cli/statement"
 	"kafsck/format/incidentdir"
 	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -57,7 +58,7 @@ type pathRepair struct {
 	// kept is nil unless this run has kept the ends of the logs.
 	kept *prestart.Result
 
-	// elections counts the plans that a change of leader has ended. unapplied is repair.Leaders.Failed.
+	// elections counts the plans that a change of leader has ended. unapplied is model.Cluster.FailedRepairs.
 	elections     int
 	unapplied     map[string]string
 	removeBatches func()
@@ -167,6 +168,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	}
 	x.plan.movesAside = s.question != nil && !alone
 	if x.plan.movesAside {
+		s.inc.Clusters[0].FailedRepairs = x.unapplied
 		x.removeBatches = x.askLeaders()
 		defer x.removeBatches()
 	}
@@ -265,7 +267,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 	}
 	keepsEnds := guide.KeepsEnds()
 	if guide.Case.Asked.Survey != nil {
-		a.Fail(verdict.StatusOf(guide.Case.Gone.Partitions > 0, len(guide.Case.Asked.Uncompared()) > 0))
+		a.Fail(verdict.StatusOf(guide.Case.Gone.Partitions > 0, slices.ContainsFunc(guide.Case.Asked.Uncompared(), isKeptByStart)))
 	}
 	t.KeepsEnds = keepsEnds
 	// Offer changes which actions count as confirmed, so it has to follow the text of the plan.
@@ -303,7 +305,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 			opt.Fetched = x.plan.leaders.Files
 		}
 		guide.Done, err = applyPlan(ctx, a, p, opt)
-		if ctx.Err() == nil && x.giveUpPatches(p, err) {
+		if ctx.Err() == nil && x.giveUpRepairs(p, guide.Case.Asked.Survey, err) {
 			return x.beginAgain(ctx, work.s)
 		}
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
@@ -314,6 +316,9 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		}
 		guide.JudgeAgain()
 		ctx = a.Committed(ctx)
+		if guide.Case.Asked.Survey != nil { // the start is known to complete those logs
+			guide.Done.NotDone = lists.Without(guide.Done.NotDone, func(left plan.NotDone) bool { return slices.Contains(needless, left.ID) })
+		}
 		for i, left := range guide.Done.NotDone {
 			if slices.Contains(needless, left.ID) {
 				guide.Done.NotDone[i].Why = "that part of the log is fetched again instead, from the leader"
@@ -329,6 +334,8 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		a.Fail(exit.Incomplete)
 	} else if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) {
 		a.Fail(exit.Findings)
+	} else if len(offered)+withheld == 0 && guide.IsHealedByStart() {
+		a.Bits &^= exit.Findings
 	}
 	list = runbook.WithWarningAsText(list)
 	if a.Bits == 0 && runbook.LeavesDoubt(list) {

@@ -62,7 +62,7 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 	}
 	crash.Find(in, p)
 	if ready && opt.Compare {
-		asked.Rule(opt, p)
+		asked.Rule(ctx, opt, p)
 	}
 	return p, ready
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/format/restorecall"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
@@ -25,8 +26,6 @@ type Leaders struct {
 	// Fetch adds a file with some batches to Files, if its ending is complete. Apply needs those files too.
 	Fetch func(ctx context.Context, file string, q restorecall.BatchQuestion) restorecall.Ending
 	Files rofs.FS
-	// Failed has the partitions whose patch could not be applied, each with the reason. They get none again.
-	Failed map[string]string
 	// IsLastTry makes a change of leader count as a failed fetch, and not as ErrLeaderChanged.
 	IsLastTry bool
 	// LeftToStart, unless nil, is called for each finding about the end of a patched log.
@@ -71,7 +70,7 @@ func (w *dirPlanner) mayAskLeader() bool {
 
 // tryLeader adds the patch, or says why there is none.
 func (w *dirPlanner) tryLeader() *plan.Unpatched {
-	if failure, hasFailed := w.Leaders.Failed[w.p.Name]; hasFailed {
+	if failure, hasFailed := w.p.Cluster.FailedRepairs[w.p.Name]; hasFailed {
 		return &plan.Unpatched{Cause: plan.NotApplied, Failure: failure}
 	}
 	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: w.copy, Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
@@ -81,10 +80,18 @@ func (w *dirPlanner) tryLeader() *plan.Unpatched {
 	if cause == "" && w.t.Dir.CleanShutdown && (r.LeavesEnd || w.facts.isShort || len(w.endFindings(r)) > 0) {
 		cause = plan.DamagedEnd
 	}
-	if cause != "" || w.Err() != nil {
+	if cause == "" && w.mayHaveMissedTombstones() {
+		cause = plan.LongOutage
+	}
+	if cause == plan.TooMuchDamage || len(r.Needed()) == 0 || w.Err() != nil {
 		return &plan.Unpatched{Cause: cause}
 	}
+	// Even without a patch, the leader's batches show whether a refetch would meet the same damage.
 	donor, unpatched := w.fetch(r)
+	isLeaderDamaged := unpatched != nil && unpatched.Cause == plan.LeaderDamaged
+	if cause != "" && !isLeaderDamaged {
+		return &plan.Unpatched{Cause: cause}
+	}
 	if donor == nil {
 		return unpatched
 	}
@@ -98,31 +105,39 @@ func (w *dirPlanner) tryLeader() *plan.Unpatched {
 	return nil
 }
 
+// mayHaveMissedTombstones reports whether the leader may have written and removed a tombstone while this broker was down.
+func (w *dirPlanner) mayHaveMissedTombstones() bool {
+	a := w.p.Asked
+	if !w.p.Compacted() || a.State.Log.End <= a.From {
+		return false
+	}
+	stopped := w.lastAppend(w.t, w.copy.Disk.Window.Times)
+	keptMs := w.p.Config().OnBroker(w.copy.Broker.ID).Get(clusterstate.DeleteRetentionMs).Int()
+	return !stopped.IsZero() && w.Now.Sub(stopped).Milliseconds() > keptMs
+}
+
 // fetch returns the leader's batches for the holes. The copy is nil if there is a cause against a patch, or if the plan has failed.
 func (w *dirPlanner) fetch(r *logedit.Restoration) (*model.Copy, *plan.Unpatched) {
 	state := w.p.Asked.State
-	q := restorecall.BatchQuestion{Topic: w.p.Topic, Partition: w.p.Number, TopicID: state.TopicID, Leader: state.Leader, LeaderEpoch: state.LeaderEpoch}
+	needed := r.Needed()
+	q := model.QuestionOnBatches(w.p, needed)
 	size := w.log.Bytes
 	if state.Log.Bytes != nil {
 		size = max(size, *state.Log.Bytes)
 	}
 	q.MaxBytes = max(size/2, smallPatch)
-	needed := r.Needed()
 	switch {
 	case lists.Last(needed).To > w.p.Asked.From: // the start truncates some of those offsets
 		return nil, &plan.Unpatched{Cause: plan.OtherBatches}
 	case needed[0].From < state.Log.Start:
 		return nil, &plan.Unpatched{Cause: plan.NotServed, Offset: &needed[0].From}
 	}
-	for _, s := range needed {
-		q.Ranges = append(q.Ranges, restorecall.Range{From: s.From, To: s.To})
-	}
 	ending := w.Leaders.Fetch(w.Ctx, assemble.FetchedFile(w.p.Name), q)
 	if ending.Outcome == restorecall.LeaderChanged && !w.Leaders.IsLastTry {
 		w.Check(ErrLeaderChanged)
 	}
 	if w.Check(w.Ctx.Err()); ending.Outcome != restorecall.Complete {
-		return nil, unpatchedBy(ending)
+		return nil, unpatchedBy(ending, &q, state.Log)
 	}
 	donor := w.FetchedCopy(w.Leaders.Files, w.p, state.Leader, needed[0].From)
 	if donor == nil {
@@ -134,8 +149,16 @@ func (w *dirPlanner) fetch(r *logedit.Restoration) (*model.Copy, *plan.Unpatched
 	return donor, nil
 }
 
-func unpatchedBy(e restorecall.Ending) *plan.Unpatched {
+func unpatchedBy(e restorecall.Ending, q *restorecall.BatchQuestion, leader *restorecall.Log) *plan.Unpatched {
 	switch e.Outcome {
+	case restorecall.Empty:
+		// Kafka reads nothing from a batch whose length reaches beyond its segment (FileLogInputStream.nextBatch).
+		if e.Offset < leader.HighWatermark && !q.IsTiered {
+			return &plan.Unpatched{Cause: plan.LeaderDamaged, Offset: &e.Offset}
+		}
+		return &plan.Unpatched{Cause: plan.NotServed, Offset: &e.Offset}
+	case restorecall.Throttled:
+		return &plan.Unpatched{Cause: plan.FetchFailed, Failure: "the quota consumer_byte_rate of this user or client withholds them"}
 	case restorecall.Corrupt:
 		return &plan.Unpatched{Cause: plan.LeaderDamaged, Offset: &e.Offset}
 	case restorecall.NotServed:
@@ -155,7 +178,7 @@ func unpatchedBy(e restorecall.Ending) *plan.Unpatched {
 // holeInLeader returns the first needed offset that the leader has skipped, if no cleaner can have removed it.
 func (w *dirPlanner) holeInLeader(r *logedit.Restoration, donor *replica.Log) (offset int64, found bool) {
 	settings := w.p.Asked.State.Settings
-	isDense := settings != nil && settings.CleanupPolicy == "delete" && !r.IsCompacted()
+	isDense := settings != nil && !settings.Compacts() && !r.IsCompacted()
 	if !isDense || donor.Sparse {
 		return 0, false
 	}

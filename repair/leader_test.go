@@ -40,6 +40,10 @@ func planWithLeader(t *testing.T, own, leaders, policy string) string {
 		files[file] = io.NewSectionReader(bytes.NewReader(batches.Bytes()), 0, int64(batches.Len()))
 		return ending
 	}
+	inc.Clusters[0].Probe = func(ctx context.Context, q restorecall.BatchQuestion) restorecall.Ending {
+		q.IsProbe = true
+		return fetch(ctx, "probe", q)
+	}
 	p, err := repair.Build(t.Context(), inc, repair.BuildOptions{Leaders: &repair.Leaders{Fetch: fetch, Files: files}})
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +79,19 @@ func TestPatchFromLeader(t *testing.T) {
 		{"a repeated batch", "0-9 0-9 10-19 | 20-29 clean", intact, "delete", "not-only-missing"},
 		{"the leader's CRC is wrong", "0-9 10-19 | 20-29! 30-39 clean", "0-9 10-19 | 20-29! 30-39", "delete", "leader-damaged"},
 		{"the leader has the same hole", "0-9 10-19 | 40-49 clean", "0-9 10-19 | 40-49", "delete", "leader-damaged"},
-		{"the leader has deleted those offsets", "0-9! 10-19 | 20-29 30-39 clean", "20-29 30-39", "delete", "not-served"},
+		{"the leader has deleted those offsets", "0-9! 10-19 | 20-29 30-39 clean", "20-29 30-39", "delete", ""},
+		{"but not those of other damage", "0-9! 10-19 | 20-29! 30-39 clean", "20-29 30-39", "delete", "not-served"},
+		{"nor is an empty cleanup.policy compaction", "0-9 10-19 | 40-49 clean", "0-9 10-19 | 40-49", "", "leader-damaged"},
+		{"the leader's damage counts even where no patch is possible", "0-9 10-19 | 20-29 30-39! clean", "0-9 10-19 | 20-29 30-39! 40-49", "delete", "leader-damaged"},
+		{"the leader agrees with the epoch file", "0-9 e1 10-19^0 20-29 | 30-39 clean", "0-9 e1 10-19 20-29 | 30-39", "delete", "compose .log"},
+		{"a gap above the cleaner's offset", "0-9 10-19 | 40-49 50-59 cleaner=10 clean", intact, "compact", "compose 20.log"},
+		{"two of them", "0-9 | 20-29 | 40-49 50-59 cleaner=10 clean", intact, "compact", "compose 10.log, compose 30.log"},
+		{"all of a hole is filled, and not only its damaged batch", "0-9 | 20-29! 30-39 | 40-49 cleaner=10 clean", intact, "compact", "compose .log, compose 20.log"},
+		{"a gap below the cleaner's offset is its work", "0-9 10-19 | 40-49 50-59 cleaner=40 clean", intact, "compact", ""},
+		{"so is one that an unfinished cleaning has passed", "0-9 10-19 | 40-49 50-59 cleaner=10 clean [file 00000000000000000020.log.deleted zeros=0]", intact, "compact", ""},
+		{"a follower copies the gaps of its leader", "0-9 10-19 | 40-49 50-59 cleaner=0 clean", "0-9 10-19 | 40-49 50-59", "compact", ""},
+		{"no patch lies below a cleaned batch", "0-9 | 20-29 30-39(deltas=0+9) | 40-49 cleaner=0 clean", intact, "compact", "cleaned"},
+		{"nor does one take a part of a hole", "0-9 10-19 | 40-49 50-59 cleaner=10 clean", "0-9 10-19 | 30-39 | 40-49 50-59", "compact", "cleaned"},
 		{"a compacted log takes the very same batch, whatever is around it", "0-9 | 20-29! 30-39 | 40-49 cleaner=40 clean", "|0 20-29 | 40-49 cleaner=40", "compact", "compose 20.log"},
 		{"a gap in a compacted leader is no damage", "0-9 | 20-29! 30-39 | 40-49 cleaner=40 clean", "0-9 | 30-39 | 40-49 cleaner=40", "compact", "cleaned"},
 	} {

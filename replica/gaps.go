@@ -34,3 +34,16 @@ func (l *Log) IsUnexplainedGap(a anomaly.Anomaly) bool { return IsGap(a) && a.To
 
 // comparesByRecord reports whether the cleaner may have made two replicas differ at an offset.
 func (l *Log) comparesByRecord(offset int64) bool { return l.byRecord || offset < l.compactedBelow }
+
+// CleanerOffset returns the offset from which this replica's own cleaner has not touched the log, by its checkpoint. It is
+// the largest int64 if that file is lost.
+func (l *Log) CleanerOffset() int64 {
+	file := l.Partition.LogDir.CleanerOffsets
+	if line, isListed := file.Line(l.Partition); isListed {
+		return line
+	}
+	if file == nil || file.Malformed != nil {
+		return math.MaxInt64
+	}
+	return 0
+}

@@ -96,6 +96,7 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 
 func (l *Log) resetResults() {
 	l.Ascending, l.Sparse, l.HasLegacy = true, false, false
+	l.ThinnedBelow = 0
 	l.Batches, l.Records, l.Bytes, l.BytesVerified, l.MaxTimestamp = 0, 0, 0, 0, -1
 	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, anomaly.List{}
 	l.EpochStarted = map[int32]int64{}

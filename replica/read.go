@@ -52,12 +52,13 @@ type Log struct {
 	// nil if there are none. Whatever takes the checkpoint as evidence reads it through Credible.
 	Corrected epoch.Cache
 
-	Fingerprint Fingerprint
-	Anomalies   anomaly.List
-	Skipped     []SkippedCheck
-	Ascending   bool // offsets never go backwards
-	Sparse      bool // the log was compacted: some batch has fewer records than offsets, or see SetCompactedBelow
-	HasLegacy   bool // the log has messages of format 0 or 1
+	Fingerprint  Fingerprint
+	Anomalies    anomaly.List
+	Skipped      []SkippedCheck
+	Ascending    bool  // offsets never go backwards
+	Sparse       bool  // the log was compacted: some batch has fewer records than offsets, or see SetCompactedBelow
+	ThinnedBelow int64 // the offset after the last such batch that was read, or 0
+	HasLegacy    bool  // the log has messages of format 0 or 1
 
 	Batches       int64
 	Records       int64           // records in format 2 data batches with a valid CRC, according to their headers

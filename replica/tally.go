@@ -186,6 +186,7 @@ func (t *tally) addIntact(b *block.Block) {
 	l.segmentTimes[b.Segment] = max(l.segmentTimes[b.Segment], b.MaxTimestamp)
 	if b.Records >= 0 && int64(b.Records) < b.Last-b.Base+1 && !b.Control() {
 		l.Sparse = true
+		l.ThinnedBelow = b.Next()
 		t.notDense()
 	}
 }
@@ -221,6 +222,7 @@ func (t *tally) Batches(seg int, list []segment.SoundBatch) {
 			recordCount += int64(h.RecordCount)
 			if h.RecordCount <= h.LastOffsetDelta && h.RecordCount >= 0 {
 				l.Sparse = true
+				l.ThinnedBelow = next
 				t.notDense()
 			}
 		}

@@ -3,6 +3,7 @@
 package fetched
 
 import (
+	"encoding/binary"
 	"io"
 
 	"kafsck/batch"
@@ -24,6 +25,9 @@ type Source func(offset int64, maxBytes int32) ([]byte, *restorecall.Ending)
 // Answer writes the batches of each range, and the ending. The error is that of w.
 func Answer(w io.Writer, q *restorecall.BatchQuestion, read Source) error {
 	a := &answer{w: w, read: read, room: q.MaxBytes}
+	if q.IsProbe {
+		return restorecall.WriteEnding(w, probe(q.Ranges, read))
+	}
 	for _, r := range q.Ranges {
 		ending, err := a.add(r)
 		if err != nil {
@@ -34,6 +38,22 @@ func Answer(w io.Writer, q *restorecall.BatchQuestion, read Source) error {
 		}
 	}
 	return restorecall.WriteEnding(w, restorecall.Ending{Outcome: restorecall.Complete})
+}
+
+// probe finds the first range in which the leader has a batch, whether intact or not.
+func probe(ranges []restorecall.Range, read Source) restorecall.Ending {
+	for _, r := range ranges {
+		data, ending := read(r.From, 1)
+		switch {
+		case ending != nil:
+			return *ending
+		case len(data) <= magicAt:
+			return restorecall.Ending{Outcome: restorecall.Empty, Offset: r.From}
+		case int64(binary.BigEndian.Uint64(data)) < r.To:
+			return restorecall.Ending{Outcome: restorecall.Found, Offset: r.From}
+		}
+	}
+	return restorecall.Ending{Outcome: restorecall.Complete}
 }
 
 type answer struct {
@@ -57,7 +77,9 @@ func (a *answer) add(r restorecall.Range) (*restorecall.Ending, error) {
 		switch {
 		case a.room < 0:
 			outcome = restorecall.TooLarge
-		case outcome == "" && (n == 0 || a.next <= offset):
+		case outcome == "" && n == 0:
+			outcome = restorecall.Empty
+		case outcome == "" && a.next <= offset:
 			outcome = restorecall.NotServed
 		}
 		if outcome != "" {
@@ -75,8 +97,8 @@ func (a *answer) add(r restorecall.Range) (*restorecall.Ending, error) {
 func (a *answer) take(data []byte, to int64) (n int, outcome restorecall.Outcome) {
 	for a.next < to && len(data)-n > magicAt {
 		rest := data[n:]
-		if isLegacy(rest) {
-			return n, restorecall.OldFormat
+		if rest[magicAt] <= 1 {
+			return n, judgeLegacy(rest, n == 0)
 		}
 		if len(rest) < batch.HeaderSize {
 			break
@@ -98,7 +120,15 @@ func (a *answer) take(data []byte, to int64) (n int, outcome restorecall.Outcome
 	return n, ""
 }
 
-// isLegacy reports whether data begin with a message of format 0 or 1. Zeros have the same magic, but no length.
-func isLegacy(data []byte) bool {
-	return data[magicAt] <= 1 && [4]byte(data[8:]) != [4]byte{}
+// judgeLegacy tells a message of format 0 or 1 from damage. No CRC covers the magic byte of a batch, and zeros have that magic
+// too. The outcome is "" for a later message that the response has cut off.
+func judgeLegacy(data []byte, isFirst bool) restorecall.Outcome {
+	size := batch.LogOverhead + int64(binary.BigEndian.Uint32(data[8:]))
+	switch {
+	case size > int64(len(data)) && !isFirst:
+		return ""
+	case size > int64(len(data)), batch.CheckLegacyCRC(data[:size]) != nil:
+		return restorecall.Corrupt
+	}
+	return restorecall.OldFormat
 }

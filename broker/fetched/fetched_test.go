@@ -22,6 +22,30 @@ func changed(data []byte, at int) []byte {
 	return data
 }
 
+func withMagic(data []byte, magic byte) []byte {
+	data[magicAt] = magic
+	return data
+}
+
+func TestProbeFindsTheFirstRangeWithABatch(t *testing.T) {
+	responses := map[int64][]byte{2: pair(6), 8: pair(10), 12: {}}
+	for want, ranges := range map[restorecall.Ending][]restorecall.Range{
+		{Outcome: restorecall.Complete}:          {{From: 2, To: 6}, {From: 8, To: 10}},
+		{Outcome: restorecall.Found, Offset: 8}:  {{From: 2, To: 6}, {From: 8, To: 11}},
+		{Outcome: restorecall.Empty, Offset: 12}: {{From: 12, To: 14}},
+	} {
+		got := probe(ranges, func(offset int64, maxBytes int32) ([]byte, *restorecall.Ending) {
+			if maxBytes > 1 {
+				t.Errorf("a probe asks for %d bytes", maxBytes)
+			}
+			return responses[offset], nil
+		})
+		if got != want {
+			t.Errorf("%v: got %+v, want %+v", ranges, got, want)
+		}
+	}
+}
+
 func TestAnswer(t *testing.T) {
 	intact := map[int64][]byte{0: slices.Concat(pair(0), pair(2), pair(4)[:30]), 4: slices.Concat(pair(4), pair(6), pair(8)), 9: pair(8)}
 	for _, c := range []struct {
@@ -36,12 +60,13 @@ func TestAnswer(t *testing.T) {
 		{"no batch is sent twice", intact, []restorecall.Range{{From: 0, To: 3}, {From: 3, To: 7}}, 9, "0 2 4 6 complete"},
 		{"a gap is passed on", map[int64][]byte{0: slices.Concat(pair(0), pair(8))}, []restorecall.Range{{From: 0, To: 5}}, 9, "0 8 complete"},
 		{"the limit", intact, []restorecall.Range{{From: 0, To: 9}}, 4, "0 2 too-large 10"},
-		{"the high watermark", map[int64][]byte{0: pair(0), 2: {}}, []restorecall.Range{{From: 0, To: 5}}, 9, "0 not-served 2"},
+		{"an empty response", map[int64][]byte{0: pair(0), 2: {}}, []restorecall.Range{{From: 0, To: 5}}, 9, "0 empty 2"},
 		{"a refusal", map[int64][]byte{0: pair(0)}, []restorecall.Range{{From: 0, To: 5}}, 9, "0 denied"},
 		{"a wrong CRC", map[int64][]byte{0: slices.Concat(pair(0), changed(pair(2), 65))}, []restorecall.Range{{From: 0, To: 5}}, 9, "corrupt 2"},
 		{"damage after the range does not count", map[int64][]byte{0: slices.Concat(pair(0), changed(pair(2), 65))}, []restorecall.Range{{From: 0, To: 2}}, 9, "0 complete"},
 		{"zeros", map[int64][]byte{0: slices.Concat(pair(0), make([]byte, 100))}, []restorecall.Range{{From: 0, To: 5}}, 9, "corrupt 2"},
 		{"offsets that go back", map[int64][]byte{0: slices.Concat(pair(0), pair(0))}, []restorecall.Range{{From: 0, To: 5}}, 9, "corrupt 2"},
+		{"a wrong magic byte", map[int64][]byte{0: slices.Concat(pair(0), withMagic(pair(2), 0))}, []restorecall.Range{{From: 0, To: 5}}, 9, "corrupt 2"},
 		{"an old format", map[int64][]byte{0: logtest.Message{Magic: 1, Value: []byte("a")}.Encode()}, []restorecall.Range{{From: 0, To: 5}}, 9, "old-format"},
 	} {
 		var answer, batches bytes.Buffer

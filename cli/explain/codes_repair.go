@@ -40,11 +40,12 @@ var repairGroups = []group{
 		{"fetch-failed", "The fetch failed, or took too long."},
 		{"old-format", "Those offsets have a message format before v2."},
 		{"cleaned", "The cleaner has changed those batches on one of the replicas, so deleted keys could come back."},
+		{"long-outage", "The broker was down for longer than delete.retention.ms, so it may have missed tombstones."},
 		{"other-batches", "The leader's batches do not fit those around the damage."},
 		{"too-much-damage", "The patch would be too large."},
 		{"damaged-end", "The last batch is damaged, or the log is short after a clean stop."},
 		{"not-only-missing", "The log has a fault that the leader's batches do not repair, such as repeated batches."},
-		{"not-applied", "The disk had no room for the patch, or the patch failed its verification."},
+		{"not-applied", "The disk had no room for the patch, or the repair of that log failed its verification."},
 	}},
 	{"edit in a plan", "plan.Op", []entry{
 		{"compose", "Builds the file from unchanged byte ranges of the inputs."},

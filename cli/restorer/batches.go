@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"kafsck/format/restorecall"
@@ -68,11 +70,16 @@ func (b *Batches) fetch(ctx context.Context, file string, q *restorecall.BatchQu
 		}
 	}
 	q.MaxBytes = min(q.MaxBytes, maxFetched-b.size)
-	if free, isKnown := outfile.FreeSpace(os.TempDir()); isKnown {
-		q.MaxBytes = min(q.MaxBytes, free/2)
+	free, isKnown := outfile.FreeSpace(os.TempDir())
+	isLimitedByDisk := isKnown && free/2 < q.MaxBytes
+	if isLimitedByDisk {
+		q.MaxBytes = free / 2
 	}
 	out := io.NewOffsetWriter(b.file, b.size)
 	ending, err = b.cluster.batches(ctx, q, out)
+	if errors.Is(err, syscall.ENOSPC) || (ending.Outcome == restorecall.TooLarge && isLimitedByDisk) {
+		return restorecall.Ending{Outcome: restorecall.Failed, Failure: os.TempDir() + " has no room for them; TMPDIR chooses that folder"}, nil
+	}
 	if err != nil || ending.Outcome != restorecall.Complete {
 		return ending, err // the next answer overwrites this one
 	}
@@ -80,6 +87,27 @@ func (b *Batches) fetch(ctx context.Context, file string, q *restorecall.BatchQu
 	b.Sections[file] = io.NewSectionReader(b.file, b.size, written)
 	b.size += written
 	return ending, err
+}
+
+// probeTime limits one question about gaps.
+const probeTime = 3 * restorecall.AnswerTime
+
+// Prober returns the function that asks a leader whether it has batches in some ranges. It may be called concurrently. Once
+// the program has not answered, it asks no more, so that thousands of logs do not wait one after the other.
+func (c Cluster) Prober() func(context.Context, restorecall.BatchQuestion) restorecall.Ending {
+	var hasFailed atomic.Bool
+	return func(ctx context.Context, q restorecall.BatchQuestion) restorecall.Ending {
+		if !hasFailed.Load() {
+			ctx, cancel := context.WithTimeout(ctx, probeTime)
+			defer cancel()
+			q.IsProbe = true
+			if ending, err := c.batches(ctx, &q, io.Discard); err == nil {
+				return ending
+			}
+			hasFailed.Store(true)
+		}
+		return restorecall.Ending{Outcome: restorecall.Failed}
+	}
 }
 
 // batches copies the batches of one answer to out.

@@ -25,6 +25,10 @@ type BatchQuestion struct {
 	// Ranges ascend.
 	Ranges   []Range
 	MaxBytes int64
+	// IsTiered is set if the leader may have to read remote storage, which can take several requests.
+	IsTiered bool `json:",omitempty"`
+	// IsProbe asks for no batches, but only for the first range in which the leader has one. The answer is Found, or else Complete.
+	IsProbe bool `json:",omitempty"`
 }
 
 // Range is the offsets [From, To).
@@ -40,6 +44,9 @@ const (
 	Denied        Outcome = "denied"
 	Corrupt       Outcome = "corrupt"    // the leader has no intact batch at Ending.Offset
 	NotServed     Outcome = "not-served" // Ending.Offset is outside what it gives to a consumer
+	Empty         Outcome = "empty"      // the leader sends neither a batch nor an error for Ending.Offset
+	Throttled     Outcome = "throttled"  // a quota withholds its responses
+	Found         Outcome = "found"      // it has a batch in the range that begins at Ending.Offset
 	OldFormat     Outcome = "old-format"
 	TooLarge      Outcome = "too-large"
 	Failed        Outcome = "failed"

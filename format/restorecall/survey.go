@@ -2,6 +2,7 @@ package restorecall
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -96,8 +97,10 @@ type Partition struct {
 	// means that the leader is unknown.
 	Log     *Log   `json:",omitempty"`
 	Failure string `json:",omitempty"`
-	// StuckAt is where the log of the running broker ends, if none of its replicas outside the ISR has grown within ProgressTime.
+	// StuckAt is where the log of the running broker ends, if none of its replicas that are behind has grown within ProgressTime.
 	StuckAt *int64 `json:",omitempty"`
+	// OwnEnd is where the log of the running broker ended after the leader had answered, or 0 if it has not said that.
+	OwnEnd int64 `json:",omitempty"`
 	// Ends has the log end offset of each running replica, if there is no leader.
 	Ends map[int32]int64 `json:",omitempty"`
 }
@@ -116,19 +119,30 @@ type Settings struct {
 	// AllowsUnclean is unclean.leader.election.enable. SetsUnclean is set if the topic overrides the brokers' default.
 	AllowsUnclean *bool `json:",omitempty"`
 	SetsUnclean   bool  `json:",omitempty"`
+	// IsUncleanFromBroker is set if that value is neither the topic's nor the cluster-wide dynamic one. The controller decides
+	// on an election by its own file, which may have another value.
+	IsUncleanFromBroker bool `json:",omitempty"`
 	// Throttles names the lists of throttled replicas that the topic has, if they throttle the broker as a follower.
 	Throttles []string `json:",omitempty"`
 }
 
+// Compacts reports whether the cleaner works on the topic.
+func (s *Settings) Compacts() bool { return strings.Contains(s.CleanupPolicy, "compact") }
+
+// Deletes reports whether retention applies to the topic.
+func (s *Settings) Deletes() bool { return strings.Contains(s.CleanupPolicy, "delete") }
+
 // Log is the log of a leader, with the offsets [Start, End). End is not limited by the high watermark.
 type Log struct {
 	Start, End int64
+	// HighWatermark is End if the leader has not given it, as just after its election.
+	HighWatermark int64 `json:",omitempty"`
 	// Epochs is its leader epoch cache, oldest first. LacksOldest is set if that has more entries than were asked for.
 	Epochs      []Epoch
 	LacksOldest bool `json:",omitempty"`
 	// Bytes is nil if the user may not describe the cluster.
 	Bytes *int64 `json:",omitempty"`
-	// Retention is set if the broker's log starts later than this one, and only local retention removes records from the topic.
+	// Retention is set if the broker's log starts later than this one, and the topic is not tiered.
 	Retention *Retention `json:",omitempty"`
 }
 
@@ -154,7 +168,7 @@ type Epoch struct {
 
 // Retention says which records a replica may have deleted by itself.
 type Retention struct {
-	// Unexpired is the first offset that is younger than retention.ms, or the log end offset.
+	// Unexpired is the first offset that is younger than retention.ms, or the log end offset. Without retention, it is the log start.
 	Unexpired int64
 	// Bytes is retention.bytes, or -1.
 	Bytes int64

@@ -3,6 +3,7 @@
 package asked
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -11,6 +12,7 @@ import (
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/incident/needs"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
@@ -27,7 +29,7 @@ type comparison struct {
 }
 
 // Rule sets p.Asked. If a leader has answered, that replaces the ruling, which the broker's own metadata may have outlived.
-func Rule(opt *model.Options, p *model.Partition) {
+func Rule(ctx context.Context, opt *model.Options, p *model.Partition) {
 	live := p.ReadableLive()
 	if p.Cluster.Survey == nil || p.Ruling.Removed {
 		return
@@ -54,6 +56,7 @@ func Rule(opt *model.Options, p *model.Partition) {
 		follow(p, state, own)
 	default:
 		follow(p, state, nil)
+		c.findHole(ctx)
 		p.Ruling.Outline = outlineOf(p, state, own, c.From)
 		c.LeaderLacks = leaderLacks(p, state, own, c.From)
 	}
@@ -79,11 +82,27 @@ func Report(opt *model.Options, p *model.Partition) {
 			Summary: fmt.Sprintf("it has the topic id %s, and the cluster has %s, so the broker never fetches this partition", p.TopicID, c.State.TopicID)})
 	}
 	c.NeverSaved = c.neverSaved()
+	if c.IsSynced() {
+		c.excuseIgnoredFiles()
+	}
 	if c.Outcome.HasLeader() {
 		c.compareStart()
 		c.compareRemoteEpochs()
 		c.excuseLeadersGaps()
+		if _, hasFailed := p.Cluster.FailedRepairs[p.Name]; hasFailed && !c.own.Broker.Is(c.State.Leader) {
+			c.own.AtStart = model.KeepsDamage
+		}
 		c.IsKept = slices.ContainsFunc(c.own.Log.Partition.Prestart, c.hasTruncatedPart)
+	}
+}
+
+// excuseIgnoredFiles makes notes of the warnings about files that the running broker replaces or ignores. No step would remove
+// them, so they would withhold DONE until retention does.
+func (c *comparison) excuseIgnoredFiles() {
+	for f := range lists.Pointers(c.p.Findings) {
+		if f.Severity == finding.Warning && needs.ExceptionOf(f.Code) == needs.IfTiered && needs.Of(f) == needs.None {
+			f.Severity = finding.Note
+		}
 	}
 }
 
@@ -178,7 +197,8 @@ func (c *comparison) besideFollowers() model.Outcome {
 	return model.AskedLongest
 }
 
-// whileRunning also looks at the epochs, because the files may have been listed before the start truncated them.
+// whileRunning does not trust the ISR alone. A leader that cannot read a batch takes a follower that waits there for caught up
+// (Partition.fetchRecords). And the files may have been listed before the start truncated them.
 func (c *comparison) whileRunning() model.Outcome {
 	s := c.State
 	isUp := c.p.Cluster.Survey.IsUp(c.own.Broker.ID)
@@ -193,7 +213,7 @@ func (c *comparison) whileRunning() model.Outcome {
 		return model.AskedUnled
 	case s.Log == nil:
 		return model.AskedUnanswered
-	case !isListed, hasFork && !c.p.Compacted():
+	case !isListed, max(c.End, s.OwnEnd) < s.Log.HighWatermark, hasFork && !c.p.Compacted():
 		return model.AskedCatchingUp
 	}
 	// A leader that has fetched a compacted log lacks the entries of the epochs that the cleaner had emptied.

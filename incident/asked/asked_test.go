@@ -77,6 +77,7 @@ func TestComparison(t *testing.T) {
 		{"a leader that is shorter in the same epoch lacks records", inSync + "hw 10", led(0, 6, "0:0"), "truncates, lost 6..10 yes leader-behind"},
 		{"it also lacks what only the high watermark shows", inSync + "hw 14", led(0, 12, "0:0"), "follows, lost 12..14 yes unknown"},
 		{"a short log has lost nothing that the leader has in the same epoch", inSync + "hw 14", led(0, 20, "0:0"), "follows"},
+		{"a hole in the fork is lost too", "replica 1 e0:0..4 ; segment 7 ; records e0:7..10 ; hw 10", led(0, 20, "0:0", "1:5"), "truncates, lost 5..7 yes unknown, lost 7..10 yes unknown"},
 		{"a log start after the end of the log is no loss", inSync + "hw 10", led(30, 40, "3:30"), "passed"},
 		{"offsets below the leader's start are not lost", inSync + "hw 10", led(8, 20, "0:8", "1:10"), "follows"},
 		{"the fork may lie before the leader's oldest epoch", inSync + "hw 10", led(8, 20, "3:8"), "truncates, lost 8..10 yes unknown, at least"},
@@ -89,7 +90,7 @@ func TestComparison(t *testing.T) {
 		{"unless the epoch file shows that Kafka has deleted them", shortened, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":2,"Bytes":-1}}}`), "follows"},
 		{"the age of the records explains it", late, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":5,"Bytes":-1}}}`), "follows"},
 		{"so does the size of the log", late, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":0,"Bytes":100}}}`), "follows"},
-		{"a compacted or tiered log has its own rules", late, led(0, 10, "0:0"), "follows"},
+		{"a tiered log has its own rules", late, led(0, 10, "0:0"), "follows"},
 
 		{"the last in-sync replica has all that its followers have", alone + "hw 10", unled(`{"Ends":{"2":5}}`), "longest"},
 		{"a longer follower would be truncated", alone + "hw 10", unled(`{"Ends":{"2":11}}`), "follower-longer"},

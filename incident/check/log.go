@@ -98,7 +98,8 @@ func checksum(v *view, a anomaly.Anomaly) verdict {
 // zeroHole judges zeros that batches follow. If they reach the end of a closed segment and no offset is missing after
 // them, the file was preallocated and never trimmed.
 func zeroHole(v *view, a anomaly.Anomaly) verdict {
-	explained := a.From < 0 || v.s.Compacted || (v.Sparse && a.To <= v.DenseFrom()) // no offset is missing, or compaction explains the gap
+	isCleaned := v.s.Compacted && !v.s.HasHole
+	explained := a.From < 0 || isCleaned || (v.Sparse && a.To <= v.DenseFrom()) // no offset is missing, or compaction explains the gap
 	if explained && a.Position+a.Length == v.Segments[a.Segment].Log.Size && !v.last(a.Segment) {
 		if v.cutsOff(a) {
 			return verdict{finding.ZeroTail, damage}
@@ -169,7 +170,7 @@ func (v *view) overflow() []finding.Finding {
 // pieces of a log. Everywhere else offsets are consecutive, because transaction markers have offsets too.
 func gap(code finding.Code, severity finding.Severity) func(*view, anomaly.Anomaly) verdict {
 	return func(v *view, a anomaly.Anomaly) verdict {
-		isExplained := v.s.Compacted || !v.State.Served() || !v.IsUnexplainedGap(a)
+		isExplained := (v.s.Compacted && !v.s.HasHole) || !v.State.Served() || !v.IsUnexplainedGap(a)
 		if isExplained || v.aside[a.From] {
 			return verdict{}
 		}
@@ -357,7 +358,7 @@ func (v *view) judge(r rule) (out []finding.Finding) {
 		}
 		groups.Add(d, a)
 	}
-	if v.Sparse && replica.IsGap(anomaly.Anomaly{Kind: r.kind}) {
+	if (v.Sparse || v.s.HasHole) && replica.IsGap(anomaly.Anomaly{Kind: r.kind}) {
 		notKept = 0 // the gaps that were only counted may be the cleaner's
 	}
 	for d, list := range groups.All {
@@ -377,6 +378,9 @@ func (v *view) finding(r rule, d verdict, n int, list []anomaly.Anomaly) finding
 		summary = func(int) string {
 			return words.Count(len(v.overlap), "old segment lies", "old segments lie") + " within the range of a compacted one"
 		}
+	}
+	if replica.IsGap(list[0]) && v.s.HasHole {
+		summary = plural("gap that the cleaner has not made, because the leader has batches there", "gaps above the cleaner's offset, where the leader has batches")
 	}
 	first := list[0]
 	f := raise(code, d.severity, v.location(first), summary(n))

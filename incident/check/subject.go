@@ -18,6 +18,8 @@ type Subject struct {
 	TopicID   string
 	Broker    string
 	Compacted bool
+	// HasHole is set if the running leader has batches in a gap of a compacted log. The log's DenseFrom says where that begins.
+	HasHole bool
 	// PolicyKnown is set if the cluster metadata gives the cleanup policy. Otherwise Compacted is inferred from the
 	// files.
 	PolicyKnown bool

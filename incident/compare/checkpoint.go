@@ -5,8 +5,11 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/format/bundle"
+	"kafsck/format/restorecall"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/replica/block"
+	"kafsck/replica/headers"
 )
 
 // mostEntriesWeighed limits the reads for a leader-epoch-checkpoint that is wrong throughout.
@@ -50,6 +53,32 @@ func trustedEpochs(p *model.Partition, c *model.Copy) (epoch.Lineage, error) {
 		}
 	}
 	return trusted, nil
+}
+
+// refutedByLeader returns the single batches that contradict an entry of leader-epoch-checkpoint which the running leader has too.
+func refutedByLeader(p *model.Partition, c *model.Copy) (doubts []headers.Doubt, err error) {
+	state := model.SurveyOf(p)
+	if state == nil || state.Log == nil || model.IsOtherTopic(p, state) {
+		return nil, nil
+	}
+	l := c.Log
+	for _, i := range lists.Head(epoch.ContradictedEntries(l.Checkpoint, l.Lineage), mostEntriesWeighed) {
+		entry := l.Checkpoint[i]
+		if !slices.Contains(state.Log.Epochs, restorecall.Epoch{Epoch: entry.Epoch, Start: entry.StartOffset}) {
+			continue
+		}
+		from, to := epoch.BatchesAgainst(l.Checkpoint, i, l.Lineage)
+		b, found, err := batchAt(c, from)
+		if err != nil {
+			return nil, err
+		}
+		listed := epoch.Load(l.Checkpoint).EpochFor(b.Last)
+		isOneBatch := found && b.Next() == to
+		if isOneBatch && listed >= 0 && state.Log.Has(listed, b.Last) {
+			doubts = lists.AppendNew(doubts, headers.Doubt{From: b.Base, To: b.Next(), Written: b.WrittenEpoch, Epoch: listed})
+		}
+	}
+	return doubts, nil
 }
 
 // isPreferredByMetadata reports whether the metadata have come as far as the epoch of a batch, but not as that of an entry.

@@ -64,7 +64,17 @@ func suspectEpochs(p *model.Partition, c *model.Copy) ([]headers.Doubt, error) {
 		out = append(out, of...)
 	}
 	real, err := confirmSuspects(p, c)
-	return append(out, real...), err
+	if err != nil {
+		return nil, err
+	}
+	out = append(out, real...)
+	refuted, err := refutedByLeader(p, c)
+	isJudged := func(d headers.Doubt) bool {
+		return slices.ContainsFunc(out, func(other headers.Doubt) bool { return other.From == d.From })
+	}
+	out = append(out, lists.Without(refuted, isJudged)...)
+	lists.SortStableBy(out, func(d headers.Doubt) int64 { return d.From })
+	return out, err
 }
 
 // flippedAtEdge checks a first or last batch whose epoch occurs elsewhere in the log, but is out of order with its only

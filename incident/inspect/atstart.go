@@ -136,6 +136,9 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 		}
 	}
 	c.AtStart = effectOfStart(c, load, list)
+	if excuseObsolete(p, c, list) {
+		c.AtStart = effectOfStart(c, load, list)
+	}
 	hasLostEnd := slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == finding.TornTail || needs.Of(&f) == needs.Start })
 	c.IsEndCutOff = hasLostEnd && isCutOff(c, load)
 	c.DropsRecords = model.StandingIn(p, c.Broker) == model.OnlyReplica && dropsRecords(c, load)

@@ -13,11 +13,11 @@ import (
 	"kafsck/logdir/extent"
 )
 
-// emptiedSegments reports the closed segments that have lost all their bytes, where no gap between two batches shows that.
+// emptiedSegments reports the closed segments that have lost their end or all their bytes, where no gap between two batches shows that.
 func emptiedSegments(p *model.Partition, c *model.Copy, s check.Subject) (out []finding.Finding) {
 	for _, m := range p.PastOf(c).Emptied {
 		isCompared := m.MayBeSparse && len(p.ReadableLive()) > 1 // the comparison of the replicas says which records count
-		if isCompared || !m.HasEmptyLog() {
+		if isCompared || !m.HasLog() {
 			continue
 		}
 		logs := lists.Filter(m.Proofs, func(f *logdir.File) bool { return f.Kind == logdir.KindLog })
@@ -26,7 +26,11 @@ func emptiedSegments(p *model.Partition, c *model.Copy, s check.Subject) (out []
 		f.At.From = m.From
 		f.At.To = m.To
 		f.Summary = fmt.Sprintf("%s empty, so it lacks %s", words.Count(len(logs), "closed segment is", "closed segments are"), words.Offsets(m.From, m.To))
-		f.Evidence = append(f.Evidence, finding.About(logs[0].Path, " has no byte, but a later segment begins at offset %d", m.To))
+		f.Evidence = []finding.Evidence{finding.About(logs[0].Path, " has no byte, but a later segment begins at offset %d", m.To)}
+		if logs[0].Size > 0 {
+			f.Summary = "a closed segment has lost its end, so it lacks " + words.Offsets(m.From, m.To)
+			f.Evidence = []finding.Evidence{finding.About(m.Proofs[1].Path, " has entries for batches that its .log lacks")}
+		}
 		out = append(out, f)
 	}
 	return out
@@ -38,7 +42,7 @@ func reportRemovedFromCompacted(p *model.Partition, c *model.Copy, list []findin
 	if i < 0 {
 		return
 	}
-	removed := lists.Without(p.PastOf(c).Emptied, extent.Missing.HasEmptyLog)
+	removed := lists.Without(p.PastOf(c).Emptied, extent.Missing.HasLog)
 	if len(removed) == 0 {
 		return
 	}

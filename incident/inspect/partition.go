@@ -30,6 +30,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
 		s.SegmentBytes = p.SegmentBytes()
+		s.HasHole = p.HoleOf(c) != nil
 		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(p, o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
 		s.Extent = p.ExtentOf(c)
 		if s.Extent.HasRemotePart() {

@@ -9,19 +9,19 @@ import (
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
 	"kafsck/replica/logread"
 )
 
-// damagedForks finds the batches of an abandoned fork that no copy has intact. The comparison of records skips damaged
-// batches, although the leader lacks their records too.
+// damagedForks finds the batches of an abandoned fork that no copy has intact. The comparison of records skips damaged and
+// missing batches, although the leader lacks their records too.
 func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) {
 	read := &logread.Reader{Ctx: j.ctx}
 	for c := range j.p.ReadableCopies {
-		if c == leader || c.State == replica.Cleaned ||
-			!model.HasUnreadableBytes(c) {
+		if c == leader || c.State == replica.Cleaned {
 			continue
 		}
 		start := max(leader.Log.LogStartOffset, c.Log.LogStartOffset)
@@ -29,6 +29,13 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 			if e, ok := forkEpoch(j.p, leader, &b, b.WrittenEpoch, c.Log.CredibleLoaded().EpochFor(b.Last), before, after); ok {
 				out = append(out, j.forkLosses(read, leader, c, &b, max(b.Base, start), e)...)
 			}
+		}
+		for _, s := range missingOffsets(j.p, leader, c, start) {
+			before, after := epochsAround(c.Log, s)
+			check(block.Block{Base: s.From, Last: s.To - 1, WrittenEpoch: -1}, before, after)
+		}
+		if !model.HasUnreadableBytes(c) {
+			continue
 		}
 		var damaged []block.Block
 		before := int32(-1)
@@ -54,6 +61,52 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 		}
 	}
 	return out, read.Err()
+}
+
+// missingOffsets returns the holes of a replica, or of a log that was moved aside, from an offset on. Each range has one epoch in
+// the checkpoint of that log, and one in the leader's.
+func missingOffsets(p *model.Partition, leader, c *model.Copy, start int64) (list []replica.Span) {
+	isMoved := c.State == replica.Prestart && c.Log.Partition.Origin.IsMoved
+	if (c.State != replica.Live && !isMoved) || c.Hot() {
+		return nil
+	}
+	var holes []replica.Span
+	for _, a := range c.Log.Anomalies.Kept {
+		if c.Log.IsUnexplainedGap(a) {
+			holes = append(holes, replica.Span{From: max(a.From, c.Log.DenseFrom()), To: a.To})
+		}
+	}
+	for _, m := range p.PastOf(c).Emptied {
+		holes = append(holes, replica.Span{From: m.From, To: m.To})
+	}
+	for _, s := range spans.Clip(spans.Merge(holes), start, math.MaxInt64) {
+		cuts := []int64{s.To, leader.Log.LogEndOffset}
+		for _, e := range slices.Concat(c.Log.Credible(), leader.Log.Credible()) {
+			cuts = append(cuts, e.StartOffset)
+		}
+		slices.Sort(cuts)
+		for _, cut := range cuts {
+			if s.From < cut && cut <= s.To {
+				list = append(list, replica.Span{From: s.From, To: cut})
+				s.From = cut
+			}
+		}
+	}
+	return list
+}
+
+// epochsAround returns the epochs of the batches before and after a hole, or -1.
+func epochsAround(l *replica.Log, hole replica.Span) (before, after int32) {
+	before = -1
+	for _, r := range l.Lineage {
+		if r.From < hole.From {
+			before = r.Epoch
+		}
+		if r.To > hole.To {
+			return before, r.Epoch
+		}
+	}
+	return before, -1
 }
 
 // forkEpoch returns the epoch of a damaged batch, and whether the batch belongs to another history than the leader's.
@@ -100,7 +153,7 @@ func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *bloc
 		for _, to := range append(witnesses.Cuts(s.From, s.To), s.To) {
 			proofs := witnesses.Hear(&commitment.Piece{From: s.From, To: to, Epoch: e, MaxTimestamp: -1, Copies: []int{c.Index}, Brokers: brokersOf([]*model.Copy{c})})
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: c.Dir,
-				Claim: "broker " + c.Broker.Name + "'s batches at these offsets are damaged and cannot be exported"})
+				Claim: "broker " + c.Broker.Name + "'s batches at these offsets are " + words.If(b.Flaws == 0, "missing", "damaged") + " and cannot be exported"})
 			l := trace(s.From, to, cause, proofs...)
 			if l.Epochs, l.Election, l.ToExact = []int32{e}, election, true; p.Compacted() || c.Log.Sparse {
 				l.Records = nil // the cleaner may have emptied some of the offsets

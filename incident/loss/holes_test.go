@@ -53,10 +53,20 @@ func TestOffsetsThatFilesShow(t *testing.T) {
 		{"Indexes from the log end on show that too",
 			alone + short + " ; file 00000000000000000005.index zeros=0 ; file 00000000000000000009.index zeros=0", later},
 		{"A later index alone does not", alone + short + " ; file 00000000000000000009.index zeros=0", nil},
-	}.Check(t, incident.Options{}, func(p *model.Partition) (list []graded) {
-		for _, l := range p.Losses {
-			list = append(list, gradeOf(l))
-		}
-		return list
-	})
+	}.Check(t, incident.Options{}, gradesOfLosses)
+}
+
+func TestIndexesShowThatACompactedSegmentHasLostItsEnd(t *testing.T) {
+	const log = "create 1 cleanup.policy=compact\nreplica 1 e0:0..3 ; segment 10 ; records e0:10..15 ; hw 15 ; clean ; file 00000000000000000000.timeindex hex="
+	scenario.Rules[[]graded]{
+		{"An entry has an offset and a time after the last batch", log + "0fffffffffffffff00000007", []graded{{3, 10, unknown, by("segment-file")}}},
+		{"If the segment has reached its time, only the entry is wrong", log + "000000000000000100000007", nil},
+	}.Check(t, incident.Options{Files: true}, gradesOfLosses)
+}
+
+func gradesOfLosses(p *model.Partition) (list []graded) {
+	for _, l := range p.Losses {
+		list = append(list, gradeOf(l))
+	}
+	return list
 }

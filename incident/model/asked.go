@@ -64,6 +64,12 @@ type Asked struct {
 	MayForkEarlier bool
 	// LeaderLacks are the offsets within the leader's log that it has no batches for, as far as this disk and the answer show.
 	LeaderLacks []replica.Span
+	// HoleFrom is where the gaps of a compacted replica begin that are not the cleaner's work, because the leader has batches
+	// there. It is nil if there are none. HasUnaskedGaps is set if the leader has not said that.
+	HoleFrom       *int64
+	HasUnaskedGaps bool
+	// HasObsoleteDamage is set if the replica is damaged, but only in records that the cluster has deleted.
+	HasObsoleteDamage bool
 	// AtRisk are the lost offsets that a start removes from this disk, because neither a kept end nor a backup has them.
 	AtRisk []AtRisk
 	// NeverSaved are the lost offsets that a receipt of --known lists as in no intact copy.
@@ -105,4 +111,29 @@ func SurveyOf(p *Partition) *restorecall.Partition {
 // IsOtherTopic reports whether the running cluster has another topic id for a partition.
 func IsOtherTopic(p *Partition, state *restorecall.Partition) bool {
 	return state.TopicID != "" && p.TopicID != "" && state.TopicID != p.TopicID
+}
+
+// IsSynced reports whether the replica runs, and has reached its leader. It is false for nil.
+func (a *Asked) IsSynced() bool { return a != nil && a.Outcome == AskedSynced }
+
+// IsReplaced reports whether the topic was created again, and the start renames this log to -stray. It is false for nil.
+func (a *Asked) IsReplaced() bool { return a != nil && a.Outcome == AskedOtherTopic && a.State == nil }
+
+// HoleOf returns Asked.HoleFrom if a copy is the replica that was compared, and otherwise nil.
+func (p *Partition) HoleOf(c *Copy) *int64 {
+	if p.Asked == nil || c.State != replica.Live || c.IsOutline {
+		return nil
+	}
+	return p.Asked.HoleFrom
+}
+
+// QuestionOnBatches returns the question about some offsets of a partition that has a leader.
+func QuestionOnBatches(p *Partition, ranges []replica.Span) restorecall.BatchQuestion {
+	state := p.Asked.State
+	q := restorecall.BatchQuestion{Topic: p.Topic, Partition: p.Number, TopicID: state.TopicID, Leader: state.Leader, LeaderEpoch: state.LeaderEpoch}
+	q.IsTiered = state.Settings != nil && state.Settings.IsTiered
+	for _, s := range ranges {
+		q.Ranges = append(q.Ranges, restorecall.Range{From: s.From, To: s.To})
+	}
+	return q
 }

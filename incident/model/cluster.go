@@ -1,6 +1,7 @@
 package model
 
 import (
+	"context"
 	"iter"
 	"slices"
 
@@ -26,6 +27,10 @@ type Cluster struct {
 	// Survey is what the running cluster says about the only broker among the inputs. It is nil unless the caller sets it
 	// before the partitions are judged.
 	Survey *restorecall.Survey
+	// Probe, unless nil, asks a leader of that survey whether it has batches in some ranges.
+	Probe func(context.Context, restorecall.BatchQuestion) restorecall.Ending
+	// FailedRepairs has the partitions whose repair could not be applied in this run, each with the reason.
+	FailedRepairs map[string]string
 	// Properties are the server.properties files that the user gave.
 	Properties []clusterstate.Properties
 	// Timing says how long the cluster takes to notice and to record events.

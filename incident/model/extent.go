@@ -190,6 +190,8 @@ func hasUnreadLogStarts(dir *logdir.LogDir) bool {
 // cleanedPart says below which offset the cleaner explains a gap.
 func (p *Partition) cleanedPart(c *Copy) extent.Claim {
 	switch {
+	case p.HoleOf(c) != nil:
+		return extent.Claim{Offset: *p.HoleOf(c), Strength: extent.Proved, Why: "the leader has batches in the gap there"}
 	case p.Compacted() && !p.Ruling.PolicyDoubted:
 		return extent.Claim{Offset: math.MaxInt64, Strength: extent.Proved, Why: "the topic is compacted"}
 	case p.Compacted():

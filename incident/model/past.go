@@ -157,7 +157,8 @@ func (p *Partition) emptiedSegments(c *Copy) (list []extent.Missing) {
 	closed := l.Segments[:len(l.Segments)-1]
 	isEmpty := func(s *logdir.Segment) bool { return s.Log.Size == 0 }
 	orphans := lists.Filter(l.Partition.Segments, func(s *logdir.Segment) bool { return isOrphan(s) && s.Index != nil && hasTimes(s) })
-	if l.Partition.OmittedSegments() > 0 || (len(orphans) == 0 && !slices.ContainsFunc(closed, isEmpty)) {
+	hasSign := len(orphans) > 0 || slices.ContainsFunc(closed, isEmpty) || l.Anomalies.Any(isWrongEntry)
+	if l.Partition.OmittedSegments() > 0 || !hasSign {
 		return nil
 	}
 	x := p.ExtentOf(c)
@@ -165,11 +166,12 @@ func (p *Partition) emptiedSegments(c *Copy) (list []extent.Missing) {
 		m := extent.Missing{From: max(s.BaseOffset, keptFrom(x)), To: l.Segments[i+1].BaseOffset, Proofs: append([]*logdir.File{s.Log}, indexesOf(s)...)}
 		m.MayBeSparse = x.CleanerExplains(m.From + 1)
 		if !isEmpty(s) || m.From >= m.To || !p.hadBatches(c, x, s, m) {
+			list = append(list, cutFrom(c, x, i)...)
 			list = append(list, removedAfter(c, x, i, orphans)...)
 			continue
 		}
 		last := lists.LastOrNil(list)
-		continuesLast := last != nil && last.To == m.From && last.HasEmptyLog()
+		continuesLast := last != nil && last.To == m.From && last.HasLog()
 		if continuesLast && last.MayBeSparse == m.MayBeSparse {
 			last.To = m.To
 			last.Proofs = append(last.Proofs, m.Proofs...)
@@ -178,6 +180,43 @@ func (p *Partition) emptiedSegments(c *Copy) (list []extent.Missing) {
 		}
 	}
 	return list
+}
+
+func isWrongEntry(a anomaly.Anomaly) bool {
+	return a.Kind == anomaly.IndexPointsNowhere || a.Kind == anomaly.TimeIndexWrong
+}
+
+// cutFrom returns the offsets after the last batch of a closed segment, if its indexes have entries for some of them. The cleaner
+// writes new indexes with each segment.
+func cutFrom(c *Copy, x extent.Extent, segment int) []extent.Missing {
+	l := c.Log
+	s := l.Segments[segment]
+	if s.Log.Size == 0 || len(l.Lineage) == 0 || mayBeCleaning(c) {
+		return nil
+	}
+	m := extent.Missing{From: lists.Last(l.Lineage).To, To: l.Segments[segment+1].BaseOffset, Proofs: []*logdir.File{s.Log}}
+	isReported := false
+	for _, a := range l.Anomalies.Kept {
+		if a.Kind == anomaly.SegmentGap && a.From < m.To && m.To <= a.To {
+			m.From = a.From
+			isReported = !x.CleanerExplains(a.To)
+		}
+	}
+	m.From = max(m.From, s.BaseOffset, keptFrom(x))
+	m.MayBeSparse = x.CleanerExplains(m.From + 1)
+	for _, a := range l.Anomalies.Kept {
+		switch {
+		case a.Segment != segment:
+		case a.File == nil && a.Length > 0 && !replica.IsGap(a): // damaged bytes may be those batches
+			isReported = true
+		case isWrongEntry(a) && m.From <= a.From && a.From < m.To:
+			m.Proofs = lists.AppendNew(m.Proofs, a.File)
+		}
+	}
+	if isReported || len(m.Proofs) == 1 {
+		return nil
+	}
+	return []extent.Missing{m}
 }
 
 // removedAfter returns the offsets between a closed segment of a compacted log and the next one, if indexes without a .log

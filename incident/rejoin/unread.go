@@ -40,7 +40,7 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 		return
 	}
 	mayBeOnlyNode := p.Cluster.State == nil && !p.Cluster.UsesZooKeeper() // its loss must not pass for mere damage
-	hasFinding := opt.Files && own.AtStart != model.FindsIntact
+	hasFinding := opt.Files && (own.AtStart != model.FindsIntact || p.Asked.IsReplaced())
 	deferOwnFaults(p, own, hasFinding && len(p.Live()) == 1 && !mayBeOnlyNode)
 }
 

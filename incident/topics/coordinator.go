@@ -23,8 +23,8 @@ type Coordinator struct {
 	unknown string // why the coordinator's state is unknown; "" if at least one partition was read
 	// Whole is set if every partition of __transaction_state is among the inputs.
 	Whole bool
-	// Rewound is set if one of those partitions may have lost its end.
-	Rewound   bool
+	// RewoundMs is the latest time at which one of those partitions may have lost its end, or 0.
+	RewoundMs int64
 	NewestMs  int64 // the time of the newest state, by the coordinators' clocks; -1 if there is none
 	producers map[int64]*producerStates
 	timeouts  map[abortKey]Timeout
@@ -130,7 +130,9 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 	damaged := false
 	for _, p := range topic.Partitions {
 		damaged = damaged || p.Cluster == cl && p.From != nil && p.From.Skipped > 0
-		w.Rewound = w.Rewound || (p.Cluster == cl && p.Story != nil && p.Story.LastRewind().ToMs > 0)
+		if p.Cluster == cl && p.Story != nil {
+			w.RewoundMs = max(w.RewoundMs, p.Story.LastRewind().ToMs)
+		}
 	}
 	// If the number of partitions is unknown, total is 0.
 	w.Whole = len(read) == int(total) && !damaged && len(topic.Undecoded) == 0
@@ -188,6 +190,9 @@ type statesOfID struct {
 func (s *statesOfID) isLost() bool {
 	if s.home.From == nil || slices.Contains(s.holders, s.home.From) {
 		return false
+	}
+	if a := s.home.Story.Asked; a.IsSynced() { // that replica has what its leader has
+		return a.State.LeaderEpoch > s.leaderEpoch
 	}
 	leader := s.home.Ruling.LeaderCopy // in the same epoch, it may only have been copied earlier
 	return leader != nil && leader.Readable() && leader.Log.LatestEpoch() > s.leaderEpoch

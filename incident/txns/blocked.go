@@ -221,7 +221,7 @@ func (j *TransactionJudge) BlockedFindings(ctx context.Context, p *model.Partiti
 
 // byBlockedID judges an open transaction whose coordinator can no longer end it, and reports whether it is one.
 func (j *hanging) byBlockedID(x *OpenTransaction) bool {
-	if !j.coordinator.Rewound {
+	if j.coordinator.RewoundMs == 0 {
 		return false
 	}
 	c, found := lists.Find(j.lost.search.blocked(j.lost.ctx, j.lost.source), func(c *coordinated) bool {

@@ -150,7 +150,9 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 		return
 	}
 	settled, hot := model.SettledBeforeMs(j.p.Cluster)
-	mayGetMarker := !truncated && !j.precedesLostEnd(c, x, settled) && !j.coordinator.HasExpired(x.ProducerID)
+	isBack := j.p.Asked.IsSynced()
+	isForgotten := j.coordinator.HasExpired(x.ProducerID) || (isBack && j.coordinator.HasLost(x.ProducerID))
+	mayGetMarker := !truncated && !j.precedesLostEnd(c, x, settled) && !isForgotten
 	isRecent := hot && x.LastMs >= settled-limit
 	if mayGetMarker && isRecent && !j.unchangedSince(c, x, settled) {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
@@ -238,6 +240,10 @@ func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 	if !isCleaned && j.hasCrashedWithCoordinator(c) {
 		return "a crash"
 	}
+	precedesRewind := 0 <= x.LastMs && x.LastMs < j.coordinator.RewoundMs
+	if !isCleaned && precedesRewind && j.p.Asked.IsSynced() { // no closing check follows
+		return "a crash or an unclean election in __transaction_state"
+	}
 	if c.Log.LatestEpoch() <= written || isCleaned {
 		return ""
 	}
@@ -246,7 +252,7 @@ func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 	}
 	hasCrashed := slices.ContainsFunc(j.p.Crashes, func(crash model.Crash) bool { return crash.LeaderEpoch > written })
 	switch {
-	case hasCrashed || uncleanElection(j.p, written) != nil || j.coordinator.Rewound:
+	case hasCrashed || uncleanElection(j.p, written) != nil || j.coordinator.RewoundMs > 0:
 		return "a crash or an unclean election"
 	case j.p.LacksElectionAfter(max(written, 0)):
 		return "an election that the cluster metadata no longer describe"

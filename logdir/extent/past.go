@@ -7,8 +7,8 @@ import "kafsck/logdir"
 type Past struct {
 	// Removed are the offsets below the first segment whose indexes remain. It is nil if there are none.
 	Removed *Missing
-	// Emptied are the offsets of closed segments without a byte or without their .log, in ascending order. It leaves out those
-	// between two batches of a log without compaction, which that log reports as a gap.
+	// Emptied are the offsets of closed segments without a byte, without their end or without their .log, in ascending order. It
+	// leaves out those between two batches of a log without compaction, which that log reports as a gap.
 	Emptied []Missing
 	// Marks are the offsets above the log end that the log had reached.
 	Marks []Mark
@@ -23,8 +23,8 @@ type Missing struct {
 	MayBeSparse bool
 }
 
-// HasEmptyLog reports whether the proofs begin with an empty .log, and not with an index that has none.
-func (m Missing) HasEmptyLog() bool { return m.Proofs[0].Kind == logdir.KindLog }
+// HasLog reports whether the proofs begin with an empty or shortened .log, and not with an index that has none.
+func (m Missing) HasLog() bool { return m.Proofs[0].Kind == logdir.KindLog }
 
 // Mark is an offset that a file names.
 type Mark struct {

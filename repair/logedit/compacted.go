@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
+	"kafsck/logdir/extent"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
@@ -22,14 +23,28 @@ func (s *editor) isMissing(from, to int64) bool {
 	if from >= to || !s.target.Compacted {
 		return from < to
 	}
-	return s.filesShowMissing(from, to) || spans.Overlaps(s.lostValues, from, to)
+	hole := s.Partition.HoleOf(s.Copy)
+	return s.filesShowMissing(from, to) || spans.Overlaps(s.lostValues, from, to) || (hole != nil && to > *hole)
+}
+
+// lacksMore reports whether a hole of a compacted log lacks batches beside those whose damaged bytes it has.
+func (s *editor) lacksMore(h *hole) bool {
+	if !h.Described() {
+		return false
+	}
+	var described []replica.Span
+	for _, b := range h.Headers {
+		described = append(described, replica.Span{From: b.Base, To: b.Next()})
+	}
+	return slices.ContainsFunc(spans.Gaps(spans.Merge(described), h.From, h.To), func(gap replica.Span) bool { return s.isMissing(gap.From, gap.To) })
 }
 
 // filesShowMissing reports whether the replica's own files show that a gap is not the cleaner's work. The cleaner
 // never touches the newest segment, and it replaces a .log together with its indexes.
 func (s *editor) filesShowMissing(from, to int64) bool {
 	isAfterCompaction := s.log.Sparse && !s.Partition.Compacted() && to > s.log.DenseFrom()
-	return isAfterCompaction || from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
+	hasIndexes := len(s.orphansIn(from, to)) > 0 || slices.ContainsFunc(s.emptied, func(m extent.Missing) bool { return m.From < to && from < m.To })
+	return isAfterCompaction || from >= assemble.ActiveBase(s.Copy.Log) || hasIndexes ||
 		s.log.Anomalies.Any(func(a anomaly.Anomaly) bool {
 			return a.Kind == anomaly.IndexPointsNowhere && a.From >= from && a.From < to
 		})

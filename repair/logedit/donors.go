@@ -58,6 +58,10 @@ func (s *editor) patchCompacted(h *hole) {
 	if s.target.Epochs.Has(h.Next.Epoch) {
 		accepted |= splice.Checkpoint
 	}
+	wanted := h.Hole
+	if s.lacksMore(h) { // otherwise only the batches of the damaged headers would be taken
+		wanted.Bytes = 0
+	}
 	for _, o := range s.Others {
 		if h.same || !s.Partition.Ruling.Judged && len(s.Partition.Errors) > 0 || s.forks(o, h.Next.Next()) || o.Log.LogEndOffset < h.To || o.Log.LogStartOffset > max(h.From, s.log.LogStartOffset) {
 			continue
@@ -65,11 +69,11 @@ func (s *editor) patchCompacted(h *hole) {
 		if h.kind == missingOffsets && epochfile.IsDamaged(o.Log) && !s.filesShowMissing(h.From, h.To) {
 			continue // the unreadable bytes of a damaged donor may hold tombstones for these values
 		}
-		p := s.target.Within(&h.Hole, o.Log, accepted)
+		p := s.target.Within(&wanted, o.Log, accepted)
 		if s.bringsBackMissed(p) {
 			continue
 		}
-		if h.same = h.Described() && p.CRCSum == h.sum && p.Bytes == h.Bytes; h.same || p.Bytes > h.patch.Bytes {
+		if h.same = wanted.Described() && p.CRCSum == h.sum && p.Bytes == h.Bytes; h.same || p.Bytes > h.patch.Bytes {
 			// A donor that lacks an earlier value has applied a tombstone, which may have been in this hole.
 			h.patch, h.fewer = p, !h.same && (p.Bytes < h.Bytes || spans.Overlaps(LostValues(s.Partition, o), math.MinInt64, h.From))
 		}

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
@@ -71,6 +72,7 @@ type editor struct {
 	holes      []*hole
 	last       *block.Block // the last batch that stays
 	pending    *hole        // the open hole: the bytes since the batch in last
+	lastGapEnd int64        // the end of the last gap that is no hole
 	gapsLeft   bool         // some gaps were not recorded as holes
 	cut        replica.Span // the offsets that CutAt drops
 	cutRecords int64
@@ -81,6 +83,7 @@ type editor struct {
 
 	lostValues  []replica.Span           // see LostValues
 	orphaned    []int64                  // see Orphans
+	emptied     []extent.Missing         // see extent.Past
 	markers     []int64                  // offsets of missing abort markers, ascending
 	undecodable map[placement.Place]bool // see splice.Undecodable
 }
@@ -137,6 +140,7 @@ func newEditor(in Input) *editor {
 	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*model.Copy{},
 		target:     splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
 		lostValues: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
+	s.emptied = in.Partition.PastOf(in.Copy).Emptied
 	for _, o := range in.Others {
 		s.donors, s.copyOf[o.Log] = append(s.donors, o.Log), o
 	}

@@ -2,7 +2,6 @@ package logedit
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"kafsck/broker/clusterstate"
@@ -90,13 +89,22 @@ func (r *Restoration) Fill(donor *model.Copy) (*Result, plan.Cause) {
 	s.copyOf[donor.Log] = donor
 	// The donor is one file, so nothing else would divide the batches of several segments.
 	s.target.MaxRun = r.segmentLimit()
-	for _, h := range s.holes {
+	cleanedBelow := r.cleanedBelow()
+	for _, h := range slices.Backward(s.holes) {
 		s.findPatch(h)
 		if !h.filled() && !s.target.Compacted {
 			return nil, plan.OtherBatches
 		}
-		if !h.filled() || !r.isOriginal(h, donor.Log) {
+		// A batch that this replica has cleaned could bring back a deleted key, and one that the leader has cleaned could lack the
+		// tombstone of an earlier value.
+		isOriginal := h.same || (h.patch.Bytes == h.Bytes && !s.lacksMore(h))
+		isDense := r.isDense(h, donor.Log)
+		isUncleaned := isDense && (!s.target.Compacted || h.From >= cleanedBelow)
+		if !h.filled() || (!isOriginal && !isUncleaned) {
 			return nil, plan.Cleaned
+		}
+		if !isDense {
+			cleanedBelow = max(cleanedBelow, h.To)
 		}
 		h.same = true
 		h.fewer = false
@@ -144,15 +152,8 @@ func (r *Restoration) layOutWithOldest() assemble.Layout {
 	return layout
 }
 
-// isOriginal reports whether no cleaner has made a patch differ from what its hole had. A batch that only this replica has cleaned
-// could bring back a deleted key, and one that only the leader has cleaned could lack the tombstone of an earlier value.
-func (r *Restoration) isOriginal(h *hole, donor *replica.Log) bool {
-	if h.same || h.patch.Bytes == h.Bytes {
-		return true
-	}
-	if r.target.Compacted && h.From < r.uncleanedFrom() {
-		return false
-	}
+// isDense reports whether a donor has a record at every offset of a hole.
+func (r *Restoration) isDense(h *hole, donor *replica.Log) bool {
 	next := max(h.From, r.leaderStart())
 	for b := range r.Blocks(donor, h.From, h.To) {
 		if b.Base > next || int64(b.Records) != b.Next()-b.Base {
@@ -163,16 +164,11 @@ func (r *Restoration) isOriginal(h *hole, donor *replica.Log) bool {
 	return next >= h.To
 }
 
-// uncleanedFrom returns the offset from which the cleaner has not touched this replica, as far as its checkpoint shows that.
-func (r *Restoration) uncleanedFrom() int64 {
-	dir := r.Copy.Log.Partition
-	if line, isListed := dir.LogDir.CleanerOffsets.Line(dir); isListed {
-		return line
-	}
-	if r.Copy.Log.Sparse || dir.LogDir.CleanerOffsets == nil || dir.LogDir.CleanerOffsets.Malformed != nil {
-		return math.MaxInt64
-	}
-	return 0
+// cleanedBelow returns the offset from which no cleaner has touched the batches that stay. That includes the cleaner of a leader
+// from which this replica has fetched.
+func (r *Restoration) cleanedBelow() int64 {
+	log := r.Copy.Log
+	return max(log.CleanerOffset(), log.ThinnedBelow, r.lastGapEnd)
 }
 
 // leaderStart returns the log start of the running leader, or 0.

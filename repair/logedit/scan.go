@@ -186,6 +186,9 @@ func (s *editor) closeHole(seg int, next *block.Block) {
 		h = newHole(missingOffsets, nil, placement.Place{}, s.keptEnd(), next.Base)
 	}
 	if h == nil {
+		if next != nil && next.Base > s.keptEnd() {
+			s.lastGapEnd = next.Base
+		}
 		s.missingMarkers(next)
 		return
 	}

@@ -27,6 +27,7 @@ const (
 	FetchFailed    Cause = "fetch-failed"
 	OldFormat      Cause = "old-format"
 	Cleaned        Cause = "cleaned"
+	LongOutage     Cause = "long-outage"
 	OtherBatches   Cause = "other-batches"
 	TooMuchDamage  Cause = "too-much-damage"
 	DamagedEnd     Cause = "damaged-end"
@@ -52,6 +53,8 @@ func (u *Unpatched) Said() string {
 		return "those offsets have a message format before v2"
 	case Cleaned:
 		return "the cleaner has changed those batches here or on the leader, so deleted keys could come back"
+	case LongOutage:
+		return "the broker was down for longer than delete.retention.ms, so it may have missed tombstones"
 	case OtherBatches:
 		return "the leader's batches do not fit those around the damage"
 	case TooMuchDamage:
@@ -61,7 +64,7 @@ func (u *Unpatched) Said() string {
 	case NotOnlyMissing:
 		return "the log has a fault that the leader's batches do not repair"
 	case NotApplied:
-		return "the patch could not be applied (" + u.Failure + ")"
+		return "its repair could not be applied (" + u.Failure + ")"
 	}
 	return "the leader's batches could not be fetched (" + u.Failure + ")"
 }

@@ -62,8 +62,14 @@ func (w *Watcher) checkTrailingTimeEntries(tail bool) error {
 	for c.ok {
 		e := c.cur
 		unknown := tail || w.hole || w.backwards == 2 || e.key <= w.prevLast
+		reported := len(w.log.Anomalies.Kept)
 		if err := w.finishEntry(c, e, unknown, anomaly.TimeIndexWrong, fmt.Sprintf("at most offset %d, the segment's last offset", w.prevLast)); err != nil {
 			return err
+		}
+		// If the segment has reached that timestamp, only the offset is wrong, and it is not that of a lost batch.
+		if kept := w.log.Anomalies.Kept; len(kept) > reported && e.val <= w.maxTime {
+			kept[reported].From = -1
+			kept[reported].To = -1
 		}
 	}
 	return nil

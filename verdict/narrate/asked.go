@@ -89,6 +89,10 @@ func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 	truncated := words.If(a.IsLocked, "has truncated ", "truncates ") + words.Quantity(a.TruncatedRecords(), "record")
 	say(tails, "The start "+truncated+" above the high watermark, as after an ordinary failover: %s. Nothing shows that they were committed.", tail)
 	say(a.With(model.AskedPassed), "The leader's log of %s begins after this one ends, so Kafka rebuilds it. That is no loss, but does not exclude one.", name)
+	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.HasObsoleteDamage }),
+		"Records that the cluster has deleted are damaged in %s. That needs no repair.", name)
+	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.HasUnaskedGaps }),
+		"Not checked: gaps in %s that its own cleaner has not made, because the leader's batches could not be read. Run this as a user who may read that topic.", name)
 	var byCause lists.Groups[string, verdict.AskedReplica]
 	for _, x := range a.Uncompared() {
 		byCause.Add(whyNotCompared(a, x), x)

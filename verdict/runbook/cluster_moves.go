@@ -62,6 +62,13 @@ func (r *facts) whyMovable(log verdict.OwnLog) string {
 // KeepsEnds reports whether this run keeps the ends of the logs. It does if nothing but its own work stands before the start.
 func (x *InPlace) KeepsEnds() bool { return x.newRunbook().judgement().IsLeftToRepair() }
 
+// IsHealedByStart reports whether the cluster has shown that nothing is lost, and that no log needs more than the start.
+func (x *InPlace) IsHealedByStart() bool {
+	r := x.newRunbook()
+	hasLoss := r.Case.Missing().Partitions+r.Case.Gone.Partitions > 0
+	return r.hasAnswer() && !hasLoss && len(r.leftToMove()) == 0
+}
+
 // HasOnlyCopies reports whether some lost records are neither kept nor exported.
 func (x *InPlace) HasOnlyCopies() bool { return x.newRunbook().hasOnlyCopies() }
 

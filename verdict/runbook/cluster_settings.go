@@ -36,7 +36,7 @@ func (r *runbook) startFetching(b model.BrokerRef, start func()) {
 
 // withoutUncleanElections adds a start, and keeps the empty logs of some partitions from being elected until they are in sync.
 func (r *runbook) withoutUncleanElections(empty []string, start func()) {
-	var own, inherited, unknown []string
+	var own, inherited, unknown, unproved []string
 	survey := r.judgement().Survey()
 	for _, name := range empty {
 		if survey == nil || !survey.IsLedElsewhere(name) {
@@ -45,6 +45,8 @@ func (r *runbook) withoutUncleanElections(empty []string, start func()) {
 		switch p := survey.Partitions[name]; {
 		case uncleanSetting(p) == nil:
 			unknown = lists.AppendNew(unknown, parse.Topic(name))
+		case !*uncleanSetting(p) && p.Settings.IsUncleanFromBroker:
+			unproved = lists.AppendNew(unproved, parse.Topic(name))
 		case !*uncleanSetting(p):
 		case p.Settings.SetsUnclean:
 			own = lists.AppendNew(own, parse.Topic(name))
@@ -56,6 +58,7 @@ func (r *runbook) withoutUncleanElections(empty []string, start func()) {
 		r.add(steps.Setting, "mind unclean elections", nil, "%s of %s could not be read. If it is true, an empty log can lead and empty the other replicas, so stop no other broker until this one is in sync.",
 			uncleanEnable, words.Few(unknown, examples)).Optional = true
 	}
+	defer r.mindControllers(unproved)
 	allowing := slices.Concat(own, inherited)
 	if len(allowing) == 0 {
 		start()
@@ -67,6 +70,14 @@ func (r *runbook) withoutUncleanElections(empty []string, start func()) {
 	back := []string{r.alterTopics(own, "--add-config", uncleanEnable+"=true"), r.alterTopics(inherited, "--delete-config", uncleanEnable)}
 	r.add(steps.UndoSetting, "allow unclean elections again", nil, "Once it is in sync, and not before, turn unclean elections on again.").
 		Command = strings.Join(slices.DeleteFunc(back, func(command string) bool { return command == "" }), " && ")
+}
+
+// mindControllers adds a line to the start, for the topics whose unclean elections are off only by a broker's own setting.
+func (r *runbook) mindControllers(topics []string) {
+	at := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start })
+	if at >= 0 && len(topics) > 0 {
+		r.list[at].GoOn("If a controller's own file has " + uncleanEnable + "=true, first set it to false for " + words.Few(topics, examples) + ".")
+	}
 }
 
 // alterTopics returns the command that changes a setting of some topics, or "" if there are none.

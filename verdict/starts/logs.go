@@ -23,7 +23,9 @@ func (f Facts) ofLog(log *verdict.OwnLog) Obstacle {
 	// With the marker of a clean shutdown, the controller takes a short log for complete.
 	passesForComplete := log.EndsEarly() && log.HasCleanMarker
 	isOnlyShort := log.AtStart <= model.FindsShort && len(log.Faults) == 0
-	if passesForComplete && isOnlyShort && f.isLedElsewhere(log) { // the marker matters only in the ISR or the ELR
+	// Beside a leader, the marker matters only in the ISR or the ELR, and for a transaction that is open where the log ends. After a
+	// clean shutdown, Kafka forgets that if the snapshots are lost too (UnifiedLog.rebuildProducerState).
+	if passesForComplete && isOnlyShort && f.isLedElsewhere(log) && !log.MayLackMarker {
 		passesForComplete = f.Metadata.OneDisk.RegistersAsClean && f.mayBeElected(*log)
 		o.Log = new(*log)
 		o.Log.StaysInPlace = true

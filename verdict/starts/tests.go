@@ -120,7 +120,7 @@ func (x *tester) lacksTopics() bool {
 		return x.MayHideTopics
 	}
 	isHidden := func(log verdict.OwnLog) bool { return x.state(log.Name) == nil }
-	return len(x.isHidden) > 0 || slices.ContainsFunc(x.facts.Metadata.OneDisk.Missing, isHidden)
+	return len(x.facts.Case.Asked.With(model.AskedNotShown)) > 0 || slices.ContainsFunc(x.facts.Metadata.OneDisk.Missing, isHidden)
 }
 
 func (x *tester) partitionsLed(t *Test) {

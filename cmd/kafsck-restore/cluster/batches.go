@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,17 +21,48 @@ func (c *Client) Batches(ctx context.Context, q *restorecall.BatchQuestion, w io
 		return restorecall.WriteEnding(w, *ending)
 	}
 	return fetched.Answer(w, q, func(offset int64, maxBytes int32) ([]byte, *restorecall.Ending) {
-		for {
-			got, err := l.fetchOnce(ctx, timely{c.Kafka.Broker(int(q.Leader))}, offset, maxBytes)
-			if errors.Is(err, kerr.ThrottlingQuotaExceeded) && Pause(ctx, max(got.throttle, surveyPause)) == nil {
-				continue
-			}
-			if err != nil {
-				return nil, endingOf(ctx, err, offset)
-			}
-			return got.Batches, nil
-		}
+		return l.fetchPatiently(ctx, q, offset, maxBytes)
 	})
+}
+
+// These limit the requests for one offset.
+const (
+	// remoteWait is the waiting time of a request. Kafka 3.6 and 3.7 give a remote read only that, and later releases 500 ms.
+	remoteWait = 2 * time.Second
+	// A remote read that takes too long, or exceeds its quota, gives an empty response.
+	localAttempts  = 2
+	remoteAttempts = 20
+	// A response that exceeds about ten seconds of a client's quota is withheld however often it is asked for.
+	throttledAttempts = 3
+)
+
+// fetchPatiently asks again after a response that a quota has withheld, and after an empty one below the high watermark.
+func (l *Log) fetchPatiently(ctx context.Context, q *restorecall.BatchQuestion, offset int64, maxBytes int32) ([]byte, *restorecall.Ending) {
+	attempts := localAttempts
+	if q.IsTiered {
+		attempts = remoteAttempts
+	}
+	for empty, throttled := 0, 0; ; {
+		got, err := l.fetchOnce(ctx, timely{l.client.Kafka.Broker(int(q.Leader))}, offset, maxBytes, remoteWait)
+		switch {
+		case errors.Is(err, kerr.ThrottlingQuotaExceeded):
+			if throttled++; throttled == throttledAttempts {
+				return nil, &restorecall.Ending{Outcome: restorecall.Throttled, Offset: offset}
+			}
+			maxBytes = 1 // Kafka then sends only the first batch
+		case err != nil:
+			return nil, endingOf(ctx, err, offset)
+		case len(got.Batches) > 0, offset >= got.HighWatermark:
+			return got.Batches, nil
+		default:
+			if empty++; empty == attempts {
+				return nil, nil
+			}
+		}
+		if err := Pause(ctx, min(max(got.throttle, surveyPause), restorecall.AnswerTime)); err != nil {
+			return nil, endingOf(ctx, err, offset)
+		}
+	}
 }
 
 // timely is a broker that gets the time for one answer.

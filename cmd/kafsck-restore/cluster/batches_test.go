@@ -20,6 +20,19 @@ func TestBatchesComeFromTheSurveyedLeader(t *testing.T) {
 			})
 		}
 	}
+	// empty answers some requests with no batch, below the high watermark.
+	empty := func(times int, throttleMs int32) func(*fake) {
+		return func(f *fake) {
+			answerWith(f, kmsg.Fetch, func(_ kmsg.Request, r *kmsg.FetchResponse) bool {
+				r.ThrottleMillis = throttleMs
+				if throttleMs == 0 {
+					r.Topics = []kmsg.FetchResponseTopic{{Topic: "t", Partitions: []kmsg.FetchResponseTopicPartition{{HighWatermark: 6}}}}
+				}
+				times--
+				return times >= 0
+			})
+		}
+	}
 	for _, row := range []struct {
 		rule    string
 		prepare func(*fake)
@@ -33,6 +46,9 @@ func TestBatchesComeFromTheSurveyedLeader(t *testing.T) {
 				return response, nil, true
 			})
 		}, restorecall.Complete},
+		{"a quota that withholds every response", empty(99, 2000), restorecall.Throttled},
+		{"a slow leader is asked again", empty(1, 0), restorecall.Complete},
+		{"but not for ever", empty(99, 0), restorecall.Empty},
 		{"an election since the survey", func(f *fake) { f.must(f.MoveTopicPartition("t", 0, 0)) }, restorecall.LeaderChanged},
 		{"an election during the fetch", refusing(kerr.FencedLeaderEpoch), restorecall.LeaderChanged},
 		{"no right to read", refusing(kerr.TopicAuthorizationFailed), restorecall.Denied},

@@ -192,8 +192,8 @@ var ErrTruncated = errors.New("the log was truncated during the restore, perhaps
 
 const fetchBytes = 1 << 20
 
-// fetchOnce sends one request, which does not wait for new records.
-func (l *Log) fetchOnce(ctx context.Context, leader kmsg.Requestor, offset int64, maxBytes int32) (Fetched, error) {
+// fetchOnce sends one request, which does not wait for new records. wait is the time for a read from remote storage.
+func (l *Log) fetchOnce(ctx context.Context, leader kmsg.Requestor, offset int64, maxBytes int32, wait time.Duration) (Fetched, error) {
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.Partition = l.number
 	partition.FetchOffset = offset
@@ -201,6 +201,7 @@ func (l *Log) fetchOnce(ctx context.Context, leader kmsg.Requestor, offset int64
 	partition.CurrentLeaderEpoch = l.state.leaderEpoch
 	request := kmsg.NewPtrFetchRequest()
 	request.MaxBytes = maxBytes
+	request.MaxWaitMillis = int32(wait.Milliseconds())
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: l.topic.Name, TopicID: l.topic.id, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
 	var versioned kmsg.Request = request
 	if l.topic.ID() == "" {
@@ -232,7 +233,7 @@ func (l *Log) fetchOnce(ctx context.Context, leader kmsg.Requestor, offset int64
 func (l *Log) Fetch(ctx context.Context, offset int64) (Fetched, error) {
 	got := Fetched{From: offset}
 	err := l.atLeader(ctx, func(leader *kgo.Broker) (err error) {
-		got, err = l.fetchOnce(ctx, leader, offset, fetchBytes)
+		got, err = l.fetchOnce(ctx, leader, offset, fetchBytes, 0)
 		return err
 	})
 	if !errors.Is(err, kerr.OffsetOutOfRange) {

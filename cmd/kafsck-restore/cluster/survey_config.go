@@ -58,6 +58,7 @@ func (p *surveyed) setSettings(settings []kmsg.DescribeConfigsResponseResourceCo
 		p.configs.configs[x.Name] = *x.Value
 		if x.Name == uncleanSetting {
 			p.Settings.SetsUnclean = x.Source == kmsg.ConfigSourceDynamicTopicConfig
+			p.Settings.IsUncleanFromBroker = !p.Settings.SetsUnclean && x.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig
 		}
 	}
 	p.Settings.CleanupPolicy = strings.ReplaceAll(p.configs.Config("cleanup.policy"), " ", "")

@@ -66,6 +66,12 @@ func (s *survey) readLeader(ctx context.Context, leader kmsg.Requestor, list []*
 	hasLog := func(p *surveyed) bool { return p.Log != nil }
 	readEpochs(ctx, leader, lists.Filter(list, hasLog))
 	list = lists.Filter(list, hasLog)
+	for p, x := range listOffsets(ctx, leader, asConsumer, list, func(*surveyed) int64 { return latestOffset }) {
+		p.Log.HighWatermark = x.offset
+		if x.err != nil {
+			p.Log.HighWatermark = p.Log.End
+		}
+	}
 	readRetention(ctx, leader, lists.Filter(list, func(p *surveyed) bool { return s.question.Starts[p.name] > p.Log.Start }))
 }
 
@@ -212,9 +218,13 @@ func endsOfEpochs(ctx context.Context, leader kmsg.Requestor, list []*surveyed) 
 
 // readRetention is only for the logs that need it, because a search by time makes the leader read an old segment.
 func readRetention(ctx context.Context, leader kmsg.Requestor, list []*surveyed) {
-	list = lists.Filter(list, func(p *surveyed) bool {
-		return p.Settings != nil && p.Settings.CleanupPolicy == "delete" && !p.Settings.IsTiered
-	})
+	list = lists.Filter(list, func(p *surveyed) bool { return p.Settings != nil && !p.Settings.IsTiered })
+	for _, p := range list {
+		if !p.Settings.Deletes() {
+			p.Log.Retention = &restorecall.Retention{Unexpired: p.Log.Start, Bytes: -1}
+		}
+	}
+	list = lists.Filter(list, func(p *surveyed) bool { return p.Settings.Deletes() })
 	now := time.Now().UnixMilli()
 	expiry := func(p *surveyed) int64 {
 		if ms := p.configs.Number("retention.ms", math.MaxInt64); 0 <= ms && ms < now {
@@ -232,19 +242,27 @@ func readRetention(ctx context.Context, leader kmsg.Requestor, list []*surveyed)
 	}
 }
 
-// watchProgress looks at the replicas of a running broker that are behind, until one of them grows.
+// watchProgress notes where the replicas of a running broker end, and looks at those that are behind until one of them grows.
+// A member of the ISR can be behind too, because a leader that cannot read a batch takes the follower there for caught up.
 func (s *survey) watchProgress(ctx context.Context) {
 	if !s.IsUp(s.Broker) {
 		return
 	}
-	behind := lists.Filter(s.list, func(p *surveyed) bool {
-		return p.Log != nil && slices.Contains(p.Replicas, s.Broker) && !slices.Contains(p.ISR, s.Broker)
-	})
+	behind := lists.Filter(s.list, func(p *surveyed) bool { return p.Log != nil && slices.Contains(p.Replicas, s.Broker) })
 	look := func() map[*surveyed]offsetAnswer {
 		return listOffsets(ctx, s.broker(s.Broker), anyReplica, behind, func(*surveyed) int64 { return latestOffset })
 	}
 	first := look()
-	behind = lists.Filter(behind, func(p *surveyed) bool { return first[p].err == nil && first[p].offset < p.Log.End })
+	behind = lists.Filter(behind, func(p *surveyed) bool {
+		if first[p].err != nil {
+			return false
+		}
+		p.OwnEnd = first[p].offset
+		if slices.Contains(p.ISR, s.Broker) {
+			return p.OwnEnd < p.Log.HighWatermark
+		}
+		return p.OwnEnd < p.Log.End
+	})
 	for end := time.Now().Add(restorecall.ProgressTime); len(behind) > 0 && time.Now().Before(end); {
 		if Pause(ctx, surveyPause) != nil {
 			return

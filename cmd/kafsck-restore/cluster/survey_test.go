@@ -112,6 +112,33 @@ func TestSurveyAsksAboutRetentionOnlyForALaterStart(t *testing.T) {
 	})
 }
 
+func TestSurveyKnowsThatCompactionDeletesNoOldestSegment(t *testing.T) {
+	withFake(t, 1, func(f *fake) {
+		f.write(5)
+		answerWith(f, kmsg.DescribeConfigs, func(_ kmsg.Request, r *kmsg.DescribeConfigsResponse) bool {
+			r.Resources = []kmsg.DescribeConfigsResponseResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "t", Configs: []kmsg.DescribeConfigsResponseResourceConfig{
+				{Name: "cleanup.policy", Value: new("compact")}, {Name: "retention.ms", Value: new("0")}, {Name: "retention.bytes", Value: new("1")}}}}
+			return true
+		})
+		if l := f.survey(3).Log; l.Retention == nil || *l.Retention != (restorecall.Retention{Unexpired: 0, Bytes: -1}) || l.HighWatermark != 5 {
+			f.t.Errorf("%+v", l)
+		}
+	})
+}
+
+func TestOnlyADynamicSettingProvesThatUncleanElectionsAreOff(t *testing.T) {
+	for source, isProof := range map[kmsg.ConfigSource]bool{
+		kmsg.ConfigSourceDynamicTopicConfig: true, kmsg.ConfigSourceDynamicDefaultBrokerConfig: true,
+		kmsg.ConfigSourceDynamicBrokerConfig: false, kmsg.ConfigSourceStaticBrokerConfig: false, kmsg.ConfigSourceDefaultConfig: false,
+	} {
+		p := &surveyed{Partition: new(restorecall.Partition)}
+		p.setSettings([]kmsg.DescribeConfigsResponseResourceConfig{{Name: uncleanSetting, Value: new("false"), Source: source}})
+		if p.Settings.IsUncleanFromBroker == isProof {
+			t.Errorf("%v: %+v", source, p.Settings)
+		}
+	}
+}
+
 func TestSurveyOnlyReadsAndInBatches(t *testing.T) {
 	const partitions = 300
 	withFake(t, partitions, func(f *fake) {
