@@ -150,6 +150,14 @@ func (o *operator) wantAddress(out historytest.Output) error {
 	return err
 }
 
+// wantSuccess is the law that a repair which leaves only the start exits with 0, after one fault that has cost no record.
+func (o *operator) wantSuccess(out historytest.Output, printed []step) {
+	isReady := len(printed) > 0 && printed[0].Kind == "start"
+	if isReady && out.Code != 0 && hasSingleFault(o.history.Script) && !o.history.HasLoss() {
+		o.result.Violate("step/exit-code", "nothing is lost, and the repair offers the start, but exits with %d", out.Code)
+	}
+}
+
 // uncleanSettings returns whether each partition allows unclean elections. It is empty if no broker answers.
 func (o *operator) uncleanSettings() (map[string]bool, error) {
 	var survey restorecall.Survey

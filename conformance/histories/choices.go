@@ -11,7 +11,7 @@ import (
 // isForJudge reports whether a line of a script is no event.
 func isForJudge(line string) bool {
 	verb, _, _ := strings.Cut(line, " ")
-	return slices.Contains([]string{"operator", "faults", repeatsLine, beforeStart, afterStart}, verb)
+	return slices.Contains([]string{"operator", "faults", repeatsLine, lawVerb, beforeStart, afterStart}, verb)
 }
 
 // hasSingleFault reports whether a script says that it has no fault, or one.

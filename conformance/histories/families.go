@@ -137,11 +137,16 @@ type member interface {
 	trial(numbers uint64) *trial
 }
 
-func familyNames() []string { return append(slices.Collect(maps.Keys(families)), askingHabit) }
+func familyNames() []string {
+	return append(slices.Collect(maps.Keys(families)), askingHabit, filesFamily)
+}
 
 func members(family string) (all []member) {
 	if family == askingHabit {
 		return askingMembers()
+	}
+	if family == filesFamily {
+		return filesMembers()
 	}
 	for _, l := range layouts {
 		for _, c := range families[family](l) {

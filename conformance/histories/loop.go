@@ -21,7 +21,13 @@ func (w *worker) checkLoop(h *historytest.History) (historytest.Result, error) {
 	}
 	err = o.act()
 	if err == nil {
+		err = o.checkOwnLaw()
+	}
+	if err == nil {
 		err = o.judge()
+	}
+	if slices.Contains(h.Script, destroysNothing) { // With two damaged replicas, consumers may well get less.
+		o.result.Violations = slices.DeleteFunc(o.result.Violations, func(v historytest.Violation) bool { return v.Kind != "destroyed" })
 	}
 	if len(o.result.Violations) > 0 {
 		o.result.Worsen(historytest.Harmed)

@@ -81,6 +81,9 @@ func (o *operator) runKafsck(s step, line string, args []string) ([]step, error)
 	// Findings and doubts are no failure, but a repair must be able to read what it needs.
 	applies := slices.Contains(args, "apply")
 	printed, err := historytest.Lines[step](out, "step")
+	if o.habit.asks && args[0] == "repair" {
+		o.wantSuccess(out, printed)
+	}
 	// A plan on bundles is refused until the batches that it asks for have been collected.
 	asksForBatches := out.Code == exitRefused && len(printed) > 0 && strings.HasPrefix(printed[0].Command, "kafsck collect ")
 	isRefused := out.Code >= exitRefused && !asksForBatches
@@ -96,7 +99,7 @@ func (o *operator) kafsck(args ...string) (historytest.Output, error) {
 		return historytest.Output{}, err
 	}
 	if o.habit.asks {
-		if err := o.writeSurvey(args[0] == "repair", strings.Contains(o.subject, withoutRead)); err != nil {
+		if err := o.writeSurvey(strings.Contains(o.subject, withoutRead)); err != nil {
 			return historytest.Output{}, err
 		}
 	}

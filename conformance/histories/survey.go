@@ -69,13 +69,13 @@ func (w *worker) runBesideStandIn(c historytest.Command) (historytest.Output, er
 
 func (c *cluster) survey(result any) error { return c.w.askKafka(request{Verb: "survey"}, result) }
 
-// writeSurvey gives the stand-in the present state of the cluster. Only a repair gets batches, unless its user may not read.
-func (c *cluster) writeSurvey(isRepair, deniesRead bool) error {
+// writeSurvey gives the stand-in the present state of the cluster. It has no batches for a user who may not read.
+func (c *cluster) writeSurvey(deniesRead bool) error {
 	var survey, responses json.RawMessage
 	if err := c.survey(&survey); err != nil {
 		return err
 	}
-	if isRepair && !deniesRead {
+	if !deniesRead {
 		if err := c.w.askKafka(request{Verb: "responses"}, &responses); err != nil {
 			return err
 		}

@@ -165,7 +165,7 @@ func (t *Truth) HasLoss() bool {
 
 // hasFault reports whether anything happened that is not part of a cluster's planned operation.
 func (t *Truth) hasFault() bool {
-	faults := []string{"kill", "kill-controller", "cut", "wipe", "lag", "isolate", "damage", "drop-batch", "flip-bit", "delete-segment", "start-alone"}
+	faults := []string{"kill", "kill-controller", "cut", "wipe", "lag", "isolate", "damage", "break-file", "drop-batch", "flip-bit", "delete-segment", "start-alone"}
 	return t.UncleanElections > 0 || t.HasMissedRemoval() || slices.ContainsFunc(t.Script, func(event string) bool {
 		return slices.Contains(faults, strings.Fields(event)[0])
 	})

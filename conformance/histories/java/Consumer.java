@@ -8,7 +8,7 @@ import org.apache.kafka.server.storage.log.FetchParams;
 import java.io.IOException;
 import java.util.*;
 
-/** A read_committed consumer that reads a partition from its start. It filters as Kafka's CompletedFetch does, by the leader's index of aborted transactions. */
+/** A consumer that reads a partition from its start. With read_committed, it filters as Kafka's CompletedFetch does, by the leader's index of aborted transactions. */
 final class Consumer {
     /** historytest.Reading describes it. */
     record Reading(int broker, long reached, long end, List<Integer> records, boolean open) {}
@@ -21,16 +21,18 @@ final class Consumer {
     private static final int FETCH_BYTES = 1 << 20;
 
     private final Replica leader;
+    private final FetchIsolation isolation;
     private final List<Integer> records = new ArrayList<>();
     private long position;
 
-    private Consumer(Replica leader) {
+    private Consumer(Replica leader, FetchIsolation isolation) {
+        this.isolation = isolation;
         this.leader = leader;
         position = leader.log.logStartOffset();
     }
 
-    static Reading read(Cluster cluster, Replica leader) throws IOException {
-        Consumer consumer = new Consumer(leader);
+    static Reading read(Cluster cluster, Replica leader, FetchIsolation isolation) throws IOException {
+        Consumer consumer = new Consumer(leader, isolation);
         if (leader.log.remoteLogEnabled()) {
             consumer.position = Math.max(consumer.position, cluster.tier.findLogStart(leader));
         }
@@ -49,7 +51,7 @@ final class Consumer {
     }
 
     private Fetched fetch(long nowMs) throws IOException {
-        var params = new FetchParams(FetchRequest.CONSUMER_REPLICA_ID, -1, 0, 1, FETCH_BYTES, FetchIsolation.TXN_COMMITTED, Optional.empty());
+        var params = new FetchParams(FetchRequest.CONSUMER_REPLICA_ID, -1, 0, 1, FETCH_BYTES, isolation, Optional.empty());
         var request = new FetchRequest.PartitionData(leader.log.topicId().orElseThrow(), position, -1, FETCH_BYTES, Optional.empty());
         var data = leader.partition.fetchRecords(params, request, nowMs, FETCH_BYTES, true, false).fetchedData();
         Fetched fetched = new Fetched(new ArrayList<>(), new ArrayList<>());
@@ -78,6 +80,9 @@ final class Consumer {
                 } else if (!batch.isControlBatch() && !isAborted && record.offset() >= position) {
                     if (leader.truth.topic.equals(Coordinator.TOPIC) && !record.hasValue()) {
                         continue; // A repair has added this tombstone, to expire a transactional id.
+                    }
+                    if (!leader.truth.has(record.offset(), batch.partitionLeaderEpoch())) {
+                        throw new IllegalStateException("a header is damaged"); // It counts as a consumer that gets no further.
                     }
                     records.add(leader.truth.find(record.offset(), batch.partitionLeaderEpoch()).index);
                 }

@@ -1,16 +1,21 @@
 import org.apache.kafka.storage.internals.log.LogCleanerManager;
 import org.apache.kafka.storage.internals.log.LogManager;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** Damages the files of a broker that is down, as a failing disk, a file system or a person does. */
 final class Damage {
     private static final int EXTENSION_BYTES = 40;
+    /** The base offset, length, leader epoch and magic of a batch, which its CRC does not cover. */
+    private static final int UNCHECKED_BYTES = 17;
 
     /** Each option of the event names a kind of file and what becomes of it. */
     static void apply(Cluster cluster, Broker broker, Event event) throws IOException {
@@ -29,6 +34,79 @@ final class Damage {
                 }
             }
         }
+    }
+
+    /** Damages one file of the first, a middle or the newest segment, or another file of the partition's directory. */
+    static void breakFile(Cluster cluster, Broker broker, Event event) throws IOException {
+        Replica replica = broker.replicas.get(event.topic());
+        if (broker.isUp() || replica == null) {
+            return;
+        }
+        String kind = event.options().get("file");
+        List<Path> files = Segments.of(replica.dir, kind.equals("segment") ? ".log" : kind);
+        if (files.isEmpty()) {
+            return;
+        }
+        Path file = files.get(switch (event.options().get("place")) {
+            case "first" -> 0;
+            case "middle" -> files.size() * 2 / 3 - (files.size() > 1 ? 1 : 0);
+            default -> files.size() - 1;
+        });
+        TreeMap<Long, Written> before = replica.stored();
+        String how = event.options().get("how");
+        if (kind.equals("segment")) {
+            for (File part : replica.dir.toFile().listFiles((dir, name) -> name.startsWith(file.getFileName().toString().substring(0, 20)))) {
+                change(part.toPath(), how);
+            }
+        } else if (how.equals("remove") || how.equals("empty")) {
+            change(file, how);
+        } else {
+            damageEntry(file, how, event.number("percent", 50), event.number("bit", 0));
+        }
+        before.keySet().removeAll(replica.stored().keySet());
+        replica.lineage.keySet().removeAll(before.keySet());
+        replica.truth.of(broker).damaged = true;
+        cluster.truth.note(how + " " + cluster.root.relativize(file) + (before.isEmpty() ? "" : ", so it lacks " + before.firstKey() + ".." + (before.lastKey() + 1)));
+    }
+
+    /** Cuts a file before or inside one of its batches, entries or lines, or flips a bit there. */
+    private static void damageEntry(Path file, String how, int percent, int bit) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        List<Integer> ends = entryEnds(file, bytes);
+        if (ends.isEmpty()) {
+            return;
+        }
+        // A cut before the first entry would only empty the file.
+        int lowest = how.equals("cut") && ends.size() > 1 ? 1 : 0;
+        int entry = lowest + (ends.size() - 1 - lowest) * percent / 100;
+        int from = entry == 0 ? 0 : ends.get(entry - 1), size = ends.get(entry) - from;
+        switch (how) {
+            case "cut" -> bytes = Arrays.copyOf(bytes, from);
+            case "tear" -> bytes = Arrays.copyOf(bytes, from + 1 + bit / 8 % (size - 1));
+            case "flip" -> bytes[from + bit / 8 % size] ^= (byte) (1 << bit % 8);
+            case "flip-header" -> bytes[from + bit / 8 % UNCHECKED_BYTES] ^= (byte) (1 << bit % 8);
+            default -> throw new IllegalArgumentException("there is no damage " + how);
+        }
+        rewrite(file, bytes);
+    }
+
+    /** Returns where the batches, entries or lines of a file end, without the zeros of a preallocated index. */
+    private static List<Integer> entryEnds(Path file, byte[] bytes) throws IOException {
+        String kind = file.toString().substring(file.toString().lastIndexOf('.') + 1);
+        if (kind.equals("log")) {
+            return Segments.batches(List.of(file)).stream().map(Segments.Batch::end).toList();
+        }
+        int width = Map.of("index", 8, "timeindex", 12, "txnindex", 34, "snapshot", 46).getOrDefault(kind, 0);
+        List<Integer> ends = new ArrayList<>();
+        for (int end = 1; end <= bytes.length; end++) {
+            int header = kind.equals("snapshot") ? bytes.length % width : 0;
+            boolean isEnd = width == 0 ? bytes[end - 1] == '\n' || end == bytes.length : end % width == header;
+            boolean isPadding = width > 0 && Arrays.equals(bytes, Math.max(0, end - width), end, new byte[width], 0, width);
+            if (isEnd && !isPadding) {
+                ends.add(end);
+            }
+        }
+        return ends;
     }
 
     /** A high watermark whose line is gone no longer shows what a power cut has taken. */

@@ -71,6 +71,10 @@ final class PartitionTruth {
         byPlace.put(new Place(record.offset, record.epoch), record);
     }
 
+    boolean has(long offset, int epoch) {
+        return byPlace.containsKey(new Place(offset, epoch));
+    }
+
     Written find(long offset, int epoch) {
         return Objects.requireNonNull(byPlace.get(new Place(offset, epoch)), () -> "no leader of " + topic + " has written offset " + offset + " in epoch " + epoch);
     }

@@ -142,6 +142,7 @@ final class Player {
             case "stop", "kill", "cut" -> takeDown(broker, event);
             case "wipe" -> wipe(broker);
             case "damage" -> Damage.apply(cluster, broker, event);
+            case "break-file" -> Damage.breakFile(cluster, broker, event);
             case "drop-batch" -> Damage.dropBatch(broker, event);
             case "flip-bit" -> Damage.flipBit(broker, event);
             case "delete-segment" -> Damage.deleteSegment(broker, event);

@@ -1,5 +1,6 @@
 import com.fasterxml.jackson.databind.ObjectMapper;
 import org.apache.kafka.server.metrics.KafkaYammerMetrics;
+import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 import java.io.*;
@@ -42,7 +43,8 @@ public final class Server {
             case "truth" -> cluster.truth.report();
             case "survey" -> Survey.of(cluster);
             case "responses" -> Responses.of(cluster);
-            case "read" -> Consumer.read(cluster, cluster.leader(request.topic));
+            case "read" -> Consumer.read(cluster, cluster.leader(request.topic), FetchIsolation.TXN_COMMITTED);
+            case "read-uncommitted" -> Consumer.read(cluster, cluster.leader(request.topic), FetchIsolation.HIGH_WATERMARK);
             case "resend" -> cluster.producers.resend(request.topic, request.records);
             case "truncation" -> Divergence.afterStart(Path.of(request.dir), request.leader, request.follower);
             case "settings" -> LogConfig.configNames();

@@ -56,7 +56,7 @@ final class Survey {
     private static Map<String, Object> settings(Properties topic) {
         String unclean = topic.getProperty("unclean.leader.election.enable");
         return Map.of("CleanupPolicy", topic.getProperty("cleanup.policy", "delete"), "IsTiered", Boolean.parseBoolean(topic.getProperty("remote.storage.enable")),
-            "AllowsUnclean", Boolean.parseBoolean(unclean), "SetsUnclean", unclean != null);
+            "AllowsUnclean", Boolean.parseBoolean(unclean), "SetsUnclean", unclean != null, "IsUncleanFromBroker", unclean == null);
     }
 
     private Map<String, Object> partition(TopicImage topic, List<Integer> brokers) {
@@ -114,10 +114,12 @@ final class Survey {
             epochs.addFirst(new long[] {x.leaderEpoch(), start});
             wanted = x.leaderEpoch() - 1;
         }
-        Map<String, Object> log = new TreeMap<>(Map.of("Start", start, "End", end, "Bytes", leader.log.size(),
+        Map<String, Object> log = new TreeMap<>(Map.of("Start", start, "End", end, "HighWatermark", leader.log.highWatermark(), "Bytes", leader.log.size(),
             "Epochs", epochs.stream().map(e -> Map.of("Epoch", e[0], "Start", e[1])).toList()));
         var config = leader.log.config();
-        if (config.delete && !config.compact && !config.remoteStorageEnable()) {
+        if (!config.delete && !config.remoteStorageEnable()) {
+            log.put("Retention", Map.of("Unexpired", start, "Bytes", -1));
+        } else if (!config.remoteStorageEnable()) {
             long unexpired = offsetFor(leader, current, config.retentionMs < 0 ? EARLIEST : cluster.clock.now - config.retentionMs);
             log.put("Retention", Map.of("Unexpired", unexpired < 0 ? end : unexpired, "Bytes", config.retentionSize));
         }

@@ -11,7 +11,7 @@ from pathlib import Path
 from zookeeper import ZooKeeperCluster
 
 from onebroker.asking import AskingOperator
-from onebroker.incidents import clean_stop, flip, rewrite, segments
+from onebroker.incidents import clean_stop, flip, positions, rewrite, segments
 from onebroker.operator import Line
 from onebroker.scene import SICK, Scene
 
@@ -159,6 +159,56 @@ def cleaned_segment(t: Trial) -> None:
     t.expect_move("cleaned")
 
 
+def fill_uncleaned(t: Trial) -> None:
+    """The lag keeps the cleaners away, and no key has a later value."""
+    t.create(cleanup_policy="compact", min_compaction_lag_ms=3_600_000)
+    t.lab.produce(t.topic, "only", 300, group=2, size=100, keys=300)
+    assert len(segments(t.log)) >= 4
+    t.stop()
+
+
+def compacted_middle_segment(t: Trial) -> None:
+    """No file shows that this gap is not the cleaner's work."""
+    fill_uncleaned(t)
+    remove_segment(t.log, 2)
+    assert f"DAMAGED {t.log.name}" in (said := " ".join(t.operator.run(str(t.scene.data), *t.operator.connection).split())), said
+    t.expect_patch()
+
+
+def compacted_first_segment(t: Trial) -> None:
+    fill_uncleaned(t)
+    remove_segment(t.log, 0)
+    t.expect_patch()
+
+
+def leader_with_wrong_length(t: Trial) -> None:
+    """The leader sends nothing from that batch on, and takes a follower that waits there for caught up."""
+    t.create(segment_bytes=1 << 20)
+    t.lab.produce(t.topic, "some", 100, group=10, size=20)
+    t.stop()
+    file = segments(t.log_of(LEADER))[-1]
+    intact = file.read_bytes()
+    length = list(positions(intact))[3] + 9
+    rewrite(file, intact[:length] + bytes([intact[length] ^ 4]) + intact[length + 1 :])
+    rewrite(segments(t.log)[-1], intact[: length + 70] + bytes([intact[length + 70] ^ 4]) + intact[length + 71 :])
+    plan, _ = t.repair("--confirm=refetch")
+    assert [x["cause"] for x in plan["unpatched"]] == ["leader-damaged"], plan
+    t.log.rename(t.desk / t.log.name)  # as after damage that the leader does not share
+    t.scene.start(SICK)
+    t.scene.wait_in_sync()
+    t.lab.wait_isr(t.topic, [SICK, LEADER, PEER])
+    verdict = ["--quick", str(t.scene.data), *t.operator.connection]
+    print(t.operator.run(*verdict), flush=True)
+    assert batches(t.log) == intact[: length - 9]
+    assert not t.operator.lines("verdict", *verdict)[0].get("done")
+    assert any("LEADER_DIR" in (step["command"] or "") for step in t.operator.lines("step", *verdict))
+    rewrite(file, intact)
+    t.operator.has_started = True
+    t.operator.await_verdict(verdict)
+    t.finish([])
+    t.outcome = "only once the replica had all records"
+
+
 def leader_with_same_damage(t: Trial) -> None:
     """The leader is repaired first, from the third replica."""
     t.fill()
@@ -246,6 +296,9 @@ BY_FLAG: dict[str, list[Fault]] = {
         missing_middle_segment,
         missing_first_segment,
         cleaned_segment,
+        compacted_middle_segment,
+        compacted_first_segment,
+        leader_with_wrong_length,
         leader_with_same_damage,
         leader_changes_during_fetch,
     ],
