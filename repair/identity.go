@@ -50,11 +50,30 @@ func (w *dirPlanner) writePartitionMeta() {
 	if id != "" && len(w.p.Changes) > 0 {
 		from = append(from, "the cluster metadata")
 	}
+	if len(from) == 0 {
+		from, doubt = w.partitionsWithID(id)
+	}
 	if slices.Sort(from); len(from) > 0 {
 		a := plan.Action{Kind: plan.WritePartitionMeta, Confirm: doubt+risk != "", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), id)}}
 		w.add(a, list, id, "this is the topic's id according to "+words.List(slices.Compact(from)),
 			words.Prefixed("the directory may belong to an earlier topic of this name, because ", doubt), risk)
 	}
+}
+
+// partitionsWithID names the other partitions of the topic as the source of its id, if there are any.
+func (w *dirPlanner) partitionsWithID(id string) (from []string, doubt string) {
+	doubt = "no other partition on this broker has that id"
+	for other := range w.p.Cluster.AllPartitions() {
+		isOfTopic := other.Topic == w.dir.Topic && other.State == logdir.Live
+		if !isOfTopic || !other.HasTopicID || other.TopicID.String() != id {
+			continue
+		}
+		from = []string{"its other partitions"}
+		if other.LogDir.Broker == w.dir.LogDir.Broker {
+			return from, ""
+		}
+	}
+	return from, doubt
 }
 
 // correctTopicID offers the id from the metadata for a directory with an id that they have never had. In a larger
