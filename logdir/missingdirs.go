@@ -4,6 +4,7 @@ package logdir
 
 import (
 	"fmt"
+	"path"
 
 	"kafsck/internal/lists"
 )
@@ -36,4 +37,9 @@ func MissingDirs(d *LogDir) (list []MissingDir) {
 	}
 	lists.SortBy(list, func(p MissingDir) string { return p.Name })
 	return list
+}
+
+// EmptyPartition returns the directory that the broker's next start creates for a missing one. It is not among d.Partitions.
+func (d *LogDir) EmptyPartition(m MissingDir) *Partition {
+	return &Partition{LogDir: d, Topic: m.Topic, Partition: m.Number, Dir: path.Join(d.Path, m.Name), Root: path.Join(d.Root, m.Name), IsMissing: true}
 }

@@ -78,6 +78,8 @@ type Partition struct {
 	deferred *deferred
 	isFormer bool
 
+	// IsMissing marks a directory that does not exist, although the checkpoints list it. See LogDir.EmptyPartition.
+	IsMissing bool
 	// OnlyEvidence is set if no PATH has this directory, and Options.WithEvidence has added it.
 	OnlyEvidence bool
 	// NamedFiles is set if the log has only files that are themselves PATHs. Their folder may have more of it.

@@ -205,8 +205,13 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 		}
 	}
 	for _, id := range f.MayLead {
-		if lacksDirectory(p, id) {
-			f.Harmful, f.NoDirectory = append(f.Harmful, id), append(f.NoDirectory, id)
+		if !lacksDirectory(p, id) {
+			continue
+		}
+		f.Harmful = append(f.Harmful, id)
+		f.NoDirectory = append(f.NoDirectory, id)
+		if !model.IsRunning(p.Cluster, id) {
+			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
 	if hasRecords(p) {
@@ -228,7 +233,7 @@ func uncleanChoices(p *model.Partition, assigned []int32) []int32 {
 // creates an empty one.
 func lacksDirectory(p *model.Partition, id int32) bool {
 	return slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) &&
-		!slices.ContainsFunc(p.Live(), func(c *model.Copy) bool { return c.Broker.ID == id }) && hasRecords(p)
+		!slices.ContainsFunc(p.Live(), func(c *model.Copy) bool { return c.Broker.ID == id && !c.IsMissing() }) && hasRecords(p)
 }
 
 func hasRecords(p *model.Partition) bool {

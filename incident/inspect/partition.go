@@ -53,6 +53,9 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			lostLogStart(inc, c, s),
 			check.Epochs(c.Log, s, differences[c]),
 		))
+		if c.IsMissing() { // it has no file that could be repaired
+			own = check.Offsets(c.Log, s)
+		}
 		reportRemovedFromCompacted(p, c, own)
 		markExceptions(c, s, load, own)
 		if !inc.Options.FilesOnly {

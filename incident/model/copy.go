@@ -125,6 +125,11 @@ func (c *Copy) Readable() bool {
 	return c != nil && c.Err == nil && c.Log != nil
 }
 
+// IsMissing reports whether the copy stands for a directory that is gone, and that its broker would create anew.
+func (c *Copy) IsMissing() bool {
+	return c.Log != nil && c.Log.Partition != nil && c.Log.Partition.IsMissing
+}
+
 // Logs returns the logs of copies, in their order.
 func Logs(copies []*Copy) []*replica.Log {
 	out := make([]*replica.Log, len(copies))

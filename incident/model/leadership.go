@@ -310,3 +310,6 @@ func (c *Candidacy) CanLead() bool { return c.CannotLead == "" || c.RepairFirst 
 func (c *Candidacy) Harmless() bool {
 	return c.LostAll() == 0 && c.BrokenCount == 0 && len(c.CutShort) == 0
 }
+
+// StartsEmpty reports whether the broker's disk is among the inputs, and lacks the replica.
+func (a AbsentReplica) StartsEmpty() bool { return a.HasDisk && !a.Unread }

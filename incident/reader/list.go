@@ -54,6 +54,7 @@ type PartitionDirs struct {
 	id       wire.UUID // zero when unknown
 	dirs     []model.ReplicaDir
 	former   []model.ReplicaDir  // see logdir.LogDir.FormerReplicas
+	missing  []model.ReplicaDir  // see missingReplicas
 	liveDirs []*logdir.Partition // all current directories with the name of its topic
 	inFull   bool                // see InFull
 }
@@ -131,6 +132,12 @@ func List(inc *model.Inputs) (out []*PartitionDirs) {
 			if k := (key{g.id, g.topic, g.Number}); byKey[k] == nil {
 				byKey[k] = g
 				out = append(out, g)
+			}
+		}
+		if inc.Options.Compare && !inc.Options.FilesOnly {
+			missing := missingReplicas(cl)
+			for _, g := range byKey {
+				g.missing = missing[(&logdir.Partition{Topic: g.topic, Partition: g.Number}).Name()]
 			}
 		}
 		for _, m := range formerReplicas(cl) {

@@ -23,7 +23,7 @@ var errIncomplete = errors.New("the directory could not be listed completely")
 
 // listCopies returns the copies of a partition. Their logs have only their Source set.
 func listCopies(g *PartitionDirs) (copies []*model.Copy) {
-	for _, m := range slices.Concat(g.dirs, g.former) {
+	for _, m := range slices.Concat(g.dirs, g.former, g.missing) {
 		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
 		dir := m.Dir
 		sources, err := replica.View(dir)
@@ -108,6 +108,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 		return
 	}
 	p.Errors = append(p.Errors, slices.Concat(unread...)...)
+	dropHarmlessMissing(p)
 	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7, replica.Prestart: 8}
 	slices.SortStableFunc(p.Copies, func(a, b *model.Copy) int {
 		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), model.BoolToInt(a.IsEarlier)-model.BoolToInt(b.IsEarlier),

@@ -112,7 +112,8 @@ func Leadership(x *model.Partition) (out Lines) {
 		out.At(max(LevelWarning, LevelLoss.When(a.Better())), "absent", absentProse(&a))
 	}
 	if best != nil && l.Election() == "" {
-		out.Add("decide", "do not elect a leader yet. First add the missing replica to these inputs, or start its broker")
+		out.Add("decide", "do not elect a leader yet. First add the missing replica to these inputs"+
+			words.If(slices.ContainsFunc(l.Absent, model.AbsentReplica.StartsEmpty), ", and keep its broker stopped", ", or start its broker"))
 	}
 	if l.Unclean.Enabled && best != nil && !best.Leads {
 		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"). While there is no leader, the controller elects the first replica that comes up")
@@ -251,6 +252,8 @@ func absentProse(a *model.AbsentReplica) string {
 		s += fmt.Sprintf(" (the broker %d among the inputs belongs to another cluster)", a.Broker)
 	}
 	switch {
+	case a.StartsEmpty() && a.Better():
+		return s + ". If that was not just left out of the copy, it leads with an empty log, and the other replicas empty theirs"
 	case a.Leads:
 		return s + ". It is the leader, so it may have records that these candidates lack. The counts do not include them"
 	case a.Eligible:
