@@ -1,7 +1,10 @@
 package model
 
 import (
+	"math"
+
 	"kafsck/epoch"
+	"kafsck/format/serverlog"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
 )
@@ -24,14 +27,33 @@ func (d PossibleDeletion) Covers(offset int64, leaderEpoch int32) bool {
 	return own < 0 || own == leaderEpoch
 }
 
-// PossibleDeletions returns those of all copies. It reads no file.
+// PossibleDeletions returns those of all copies, and the requests that the server logs report. It reads no file.
 func (p *Partition) PossibleDeletions() (list []PossibleDeletion) {
 	for c := range p.ReadableCopies {
 		if first, found := p.lateFirstEntry(c); found {
 			list = append(list, PossibleDeletion{first, c.Log.Lineage})
 		}
 	}
+	for i, line := range p.ServerLines {
+		if line.Kind != serverlog.LogStartMoved {
+			continue
+		}
+		if d := deletionAt(p.ServerLines, i); d.Cause == serverlog.ByRequest {
+			list = append(list, PossibleDeletion{Entry: epoch.Entry{Epoch: p.latestEpochBy(d.LastMs), StartOffset: d.To}})
+		}
+	}
 	return list
+}
+
+// latestEpochBy returns the highest leader epoch that can have begun by some time. The time is -1 if it is unknown.
+func (p *Partition) latestEpochBy(ms int64) int32 {
+	for i, change := range p.Changes {
+		isLater := ms >= 0 && !change.FromSnapshot && change.TimeMs > ms+ClockMargin.Milliseconds()
+		if isLater && i > 0 {
+			return p.Changes[i-1].LeaderEpoch
+		}
+	}
+	return math.MaxInt32
 }
 
 func (p *Partition) lateFirstEntry(c *Copy) (first epoch.Entry, found bool) {
