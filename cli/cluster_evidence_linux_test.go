@@ -51,6 +51,18 @@ func TestDoneNamesTheBackup(t *testing.T) {
 	b.expect("verdict --json", 0, `"type":"backup"`)
 }
 
+func TestDoneKeepsABackupWithRecordsThatHaveNotExpired(t *testing.T) {
+	b := newAskedBroker(t).own()
+	b.moveAside("")
+	b.refetch(func(i int) bool { return i > 0 })
+	epochs := filepath.Join(b.dir, "orders-1/leader-epoch-checkpoint")
+	write(t, epochs, strings.Replace(contentOf(epochs), " 0\n", " 134\n", 1))
+	leader := b.Partitions["orders-1"].Log
+	leader.Start = 134
+	leader.Epochs[0].Start = 134
+	b.expect("verdict", 0, "^DONE", "Keep it, unless a client has deleted offsets 0–133 of orders-1", "!You may delete")
+}
+
 func TestAMovedLogHasWhatTheLeaderLacks(t *testing.T) {
 	b := newAskedBroker(t).own()
 	b.moveAside("")

@@ -178,7 +178,7 @@ func addStateFlags(f *pflag.FlagSet) {
 	f.Bool("stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
 	f.Var(new(brokerIDsFlag), "down", "this broker was down when it was copied, whatever the metadata say, and needs a start (repeatable)")
 	f.Var(new(brokerIDsFlag), "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
-	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
+	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, or its oldest records are meant to be gone (repeatable)")
 	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
 	f.StringArray("gone", nil, "no disk has a directory of this `PARTITION` any more, so its records count as lost (a list or a pattern; repeatable)")
 	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")

@@ -19,7 +19,8 @@ const (
 	Damaged           Kind = "damaged"             // one side's bytes are damaged
 	RecordLoss        Kind = "record-loss"         // compacted topic: the latest value of a key is gone on one side
 	Compaction        Kind = "compaction"          // legitimate difference of cleaning schedules
-	// Pair does not return these two, because they need the cluster's history.
+	// Pair does not return these three, because they need the cluster's history.
+	LogStart        Kind = "log-start"        // one side begins later, and neither lag nor retention explains that
 	MissedTombstone Kind = "missed-tombstone" // one side keeps values whose tombstones it never got
 	MissedMarker    Kind = "missed-marker"    // one side never got the marker of a transaction
 )

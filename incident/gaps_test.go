@@ -34,11 +34,12 @@ func TestTopicThatIsNoLongerCompacted(t *testing.T) {
 	recording := fixture.Tree(t, "once-compacted")
 	single := below(recording, "single")
 	replicas := below(recording, "replicas")
+	deleted := with(withoutPaths(single, removed), write("broker-1/log-start-offset-checkpoint", "0\n1\naccounts 0 135\n"), t)
 	for name, tree := range map[string]fstest.MapFS{
 		"one node":                     single,
 		"three replicas":               replicas,
 		"without the cleaner's offset": withoutPaths(single, "cleaner-offset-checkpoint"),
-		"a gap below the log start":    with(withoutPaths(single, removed), write("broker-1/log-start-offset-checkpoint", "0\n1\naccounts 0 135\n"), t),
+		"a gap below the log start":    with(deleted, write("broker-1/accounts-0/leader-epoch-checkpoint", "0\n2\n0 135\n2 160\n"), t),
 	} {
 		if got := problems(t, tree); len(got) > 0 {
 			t.Errorf("%s: got %v, want no problem", name, got)

@@ -107,8 +107,10 @@ func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready boo
 	inspect.CheckRefusedSequences(in, p)
 	inspect.CheckJournal(p)
 	compare.MissingDetail(in, p, &losses.Estimates)
+	inspect.DoubtOldest(opt, p)
 	known.Rest(opt.Known, p)
 	missed.Report(p)
+	inspect.CompareStarts(opt, p)
 	if opt.AmongNamed {
 		compare.WithoutAbsentLeader(p)
 	}

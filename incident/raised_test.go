@@ -24,6 +24,7 @@ var raisedElsewhere = map[finding.Code]string{
 	"missed-marker":                  "cli/testdata/script/missed.txtar",
 	"deletion-undone":                "internal/historytest.TestUndoneDeletionOfATieredLogIsNamed",
 	"log-start-outdated":             "cli.TestOutdatedLogStartIsLowered",
+	"log-starts-differ":              "incident.TestReplicasMayBeginApartOnlyIfKafkaExplainsIt",
 	"embedded-batch":                 "incident/check.TestEmbeddedBatch",
 	"epoch-file-lacks-remote":        "cli.TestShortCheckpointOfTieredLog",
 	"index-span-missing":             "incident/check.TestIndexesThatLackEntries",

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/epoch"
 	"kafsck/incident/finding"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
@@ -18,6 +19,7 @@ func (w *dirPlanner) fixCheckpointLines() {
 		return
 	}
 	w.fixLogStart()
+	w.lowerDifferingStart()
 	for _, l := range []struct {
 		code   finding.Code
 		name   string
@@ -56,10 +58,34 @@ func (w *dirPlanner) fixLogStart() {
 	case start.Offset > w.extent.Local:
 		why = "other files prove that start"
 	}
+	if start.Offset < line && line <= w.end && len(start.Effects) == 0 {
+		why += ", so consumers get " + words.Offsets(start.Offset, line)
+	}
 	w.startAt(start.Offset)
 	a := plan.Action{Kind: plan.FixLine, Effects: start.Effects}
 	w.setLine(&a, plan.LogStarts, start.Offset)
 	w.add(a, list, fmt.Sprintf("%s: sets %s to %d", plan.LogStarts, w.p.Name, start.Offset), why)
+}
+
+// lowerDifferingStart lets a log begin as early as the other replicas, as far as its segments reach. A client may have deleted
+// those records, so the user has to name the kind of action.
+func (w *dirPlanner) lowerDifferingStart() {
+	list := w.findingsIn(w.dir, finding.LogStartsDiffer)
+	isWanted := len(list) > 0 && slices.Contains(slices.Concat(w.Only, w.Confirm), string(plan.FixLine))
+	isFree := !w.setsLine(plan.LogStarts) && !w.edited("leader-epoch-checkpoint")
+	if !isWanted || !isFree || list[0].Unrepairable {
+		return
+	}
+	name := assemble.DirName(w.dir)
+	old := list[0].At.To
+	start := max(list[0].At.From, w.extent.Local)
+	earlier := w.log.Lineage.Rebuild().TruncateFromEnd(old).TruncateFromStart(start)
+	w.lineage = epoch.Load(slices.Concat(earlier, w.lineage))
+	w.startAt(start)
+	a := plan.Action{Kind: plan.FixLine, Confirm: true, Edits: []plan.Edit{assemble.WriteEpochs(name, w.lineage)},
+		Effects: []plan.Effect{{Kind: plan.RecordsReturn, Dir: name, From: start, To: old}}}
+	w.setLine(&a, plan.LogStarts, start)
+	w.add(a, list, fmt.Sprintf("%s: sets %s to %d, and adds the earlier epochs to leader-epoch-checkpoint", plan.LogStarts, w.p.Name, start))
 }
 
 // lineKey identifies a line of an offset checkpoint.

@@ -34,7 +34,7 @@ func (w *dirPlanner) rewriteEpochs() {
 		answer(a, list...)
 		return
 	}
-	if !w.epochs.Changed {
+	if !w.epochs.Changed && !w.extent.HasUncutEpochs() {
 		return
 	}
 	if slices.ContainsFunc(w.p.Findings, func(f finding.Finding) bool { return f.Code == finding.ZooKeeperOlder }) {

@@ -106,7 +106,7 @@ func (w *dirPlanner) promise() plan.Promise {
 	cut := w.epochs.Old.Loaded
 	if w.edited("leader-epoch-checkpoint") {
 		cut = w.lineage
-		if line, _ := epochfile.LogStart(w.dir); line >= 0 && line <= w.end {
+		if line, _ := epochfile.LogStart(w.dir); line >= 0 && line <= w.end && !w.setsLine(plan.LogStarts) {
 			cut = cut.TruncateFromEnd(w.end).TruncateFromStart(line)
 		}
 	}

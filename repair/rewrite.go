@@ -156,7 +156,11 @@ func (w *dirPlanner) chooseLogStart() {
 	if !w.extent.IsLineLost || w.t.Partition != nil || w.dir.State != logdir.Live {
 		return
 	}
-	start := assemble.ChooseLogStart(w.p, w.copy, w.entryOf(w.t, plan.LogStarts, w.dir), w.end)
+	entry := w.entryOf(w.t, plan.LogStarts, w.dir)
+	if w.extent.LeftLine > 0 {
+		entry = w.extent.LeftLine
+	}
+	start := assemble.ChooseLogStart(w.p, w.copy, entry, w.end)
 	if w.lowersStart && start.Offset > w.end {
 		start.Offset = w.end
 		// The truncation that removes the deleted records above the new line is another action, which can be left out.
@@ -166,6 +170,9 @@ func (w *dirPlanner) chooseLogStart() {
 	w.facts.isEmptiedByStart = w.extent.IsEmptiedByStart
 	if start.Offset > w.extent.Local {
 		w.startAt(start.Offset)
+	}
+	if w.extent.Local < start.Offset && start.Offset < w.end { // an epoch file that begins earlier would contradict the new line
+		w.lineage = w.lineage.TruncateFromStart(start.Offset)
 	}
 }
 

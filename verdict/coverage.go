@@ -86,6 +86,8 @@ type Seen struct {
 	Unjudged int
 	// Uncopied counts the partitions whose later segments may not have been copied.
 	Uncopied int
+	// LacksOldest are the brokers whose oldest segments may not have been copied.
+	LacksOldest []model.BrokerRef
 	// UnknownIdentity counts the partitions whose logs do not have Kafka's names.
 	UnknownIdentity int
 	// KeysUncompared are the compacted partitions that were compared only by their leader epochs.
@@ -97,8 +99,13 @@ func (s *Seen) add(p *model.Partition) {
 	if p.HasUnknownIdentity() {
 		s.UnknownIdentity++
 	}
-	if slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return u.Uncopied }) {
+	if slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return u.Uncopied && !u.IsOldest }) {
 		s.Uncopied++
+	}
+	for _, u := range p.Undetermined {
+		if u.IsOldest {
+			s.LacksOldest = Union(s.LacksOldest, u.Broker)
+		}
 	}
 	if p.KeysUncompared {
 		s.KeysUncompared = append(s.KeysUncompared, p.Name)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/diff"
 	"kafsck/format/kraft"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
@@ -115,11 +116,17 @@ func MayHaveLost(p *model.Partition) bool {
 func (r *Restart) addLateStarts(p *model.Partition, f *model.Facts) (found bool) {
 	state := cmp.Or(lists.LastOrNil(p.Changes), &kraft.Change{Leader: -1, Members: new(kraft.Members)})
 	for _, x := range p.Findings {
-		if x.Code != finding.OldestSegmentRemoved || x.Severity == finding.Note || check.Planned(&x) {
+		if x.Code == finding.LogStartsDiffer && !x.Unrepairable { // the operator has to choose between two remedies
+			r.Blocking = append(slices.Clip(r.Blocking), x)
+			found = true
+			continue
+		}
+		lacksOldest := x.Code == finding.OldestSegmentRemoved || x.Code == finding.LogStartsDiffer
+		if !lacksOldest || x.Severity == finding.Note || check.Planned(&x) {
 			continue
 		}
 		own, _ := lists.Find(f.OwnLogs, func(l model.OwnLog) bool { return l.Broker.Name == x.At.Broker })
-		holders := lists.Filter(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.LogStartOffset < x.At.To })
+		holders := lists.Filter(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.LogStartOffset < x.At.To || differsInStart(p, c, x.At.To) })
 		if len(holders) == 0 {
 			continue
 		}
@@ -144,4 +151,11 @@ func (r *Restart) addLateStarts(p *model.Partition, f *model.Facts) (found bool)
 		}
 	}
 	return found
+}
+
+// differsInStart reports whether a replica serves the offsets below the start of another one, perhaps from remote storage.
+func differsInStart(p *model.Partition, holder *model.Copy, start int64) bool {
+	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool {
+		return d.Kind == diff.LogStart && d.To == start && [2]*model.Copy{d.A, d.B}[1-d.Bad] == holder
+	})
 }

@@ -184,7 +184,7 @@ func Differences(p *model.Partition) []*model.Divergence {
 	var out []*model.Divergence
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
-		if isPredicted && d.Kind != diff.RecordLoss { // no election brings back a key that is missing within a log
+		if isPredicted && d.Kind != diff.RecordLoss && d.Kind != diff.LogStart { // no election brings back a key that is missing within a log
 			continue
 		}
 		if isHarmless(p, d) {
@@ -238,6 +238,10 @@ func Repeats(p *model.Partition, f *finding.Finding) bool {
 	switch {
 	case check.Has(f.Code, check.Restates):
 		return true // such findings are generated from the losses and divergences
+	case f.Code == finding.LogStartsDiffer:
+		return slices.ContainsFunc(Differences(p), func(d *model.Divergence) bool { return d.Kind == diff.LogStart })
+	case f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note:
+		return slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return u.IsOldest && u.Broker.Name == f.At.Broker })
 	case f.Code == finding.LeaderNotAmongInputs:
 		return !p.Ruling.Judged
 	case f.Code == finding.LeftoverDirectory && f.Severity == finding.Loss && len(p.Live()) > 0:

@@ -164,7 +164,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
 		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.At.From })
 		hasOwnSteps := x.Code == finding.ProducerBlocked || x.Code == finding.TransactionPartlyVisible || mayHang(x)
-		isCovered := aborted || hasOwnSteps || (isRefetched && x.Code == finding.OldestSegmentRemoved)
+		isCovered := aborted || hasOwnSteps || (isRefetched && (x.Code == finding.OldestSegmentRemoved || x.Code == finding.LogStartsDiffer))
 		return isCovered || (Repeats(p, &x) && !check.Planned(&x))
 	}))
 	if slices.ContainsFunc(p.Findings, mayHang) {

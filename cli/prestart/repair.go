@@ -16,6 +16,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 	"kafsck/repair"
 	"kafsck/repair/apply"
 	"kafsck/repair/plan"
@@ -127,6 +128,13 @@ func (r *Result) apply(ctx context.Context, p *plan.Plan, opt Options) error {
 
 var errLeftToOperator = errors.New("log-start-offset-checkpoint is damaged, and deleted records could reappear. Run kafsck repair on the node's log directories, and decide")
 
+var errDoubtedLine = errors.New("log-start-offset-checkpoint hides records that may not have been deleted. Run kafsck on the log directories of all brokers before this one leads")
+
+// hasDoubtedLine reports whether only the other replicas or the operator can tell a wrong log start from a wrong epoch file.
+func hasDoubtedLine(p *model.Partition) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return p.ExtentOf(c).Line.Strength == extent.Possible })
+}
+
 func (r *Result) addRepaired(p *plan.Plan) {
 	for a := range p.Carried() {
 		for _, e := range a.Edits {
@@ -190,6 +198,9 @@ func planRepair(ctx context.Context, c *logdir.Case, version string) (plans []ou
 	var unsafe []string // log directories in which a repair could allow a start that deletes remote segments
 	whole, err := repair.Build(ctx, inc, repair.BuildOptions{Kafsck: version, Now: time.Now(), Findings: ofNode, SomeFindings: true, Seen: func(p *model.Partition) {
 		p.Findings = neededIn(ctx, p)
+		if hasDoubtedLine(p) {
+			plans = append(plans, outcome[string, *plan.Plan]{item: p.ReadableLive()[0].Log.Partition.HostPath, err: errDoubtedLine})
+		}
 		p.Crashes = nil
 		for _, f := range p.Findings {
 			wanted[string(f.Code)] = true
@@ -249,16 +260,17 @@ func neededIn(ctx context.Context, p *model.Partition) []finding.Finding {
 		loaded, err := broker.LoadReplica(ctx, l.Partition, broker.Latest, l.Unread)
 		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
 	}
-	extent := p.ExtentOf(live[0])
+	x := p.ExtentOf(live[0])
 	var needed []finding.Finding
 	for _, f := range p.Findings {
 		lowersStart := f.Code == finding.LogStartBeyondEnd || f.Code == finding.LogStartOutdated
 		switch {
 		case check.Has(f.Code, check.LogEdit):
-		case lowersStart && !extent.HasRemotePart() && repair.MayUndoDeletion(p, live[0]):
+		case lowersStart && hasDoubtedLine(p):
+		case lowersStart && !x.HasRemotePart() && repair.MayUndoDeletion(p, live[0]):
 		case isFatal(f), indexMatters && isOfIndex(f):
 			needed = append(needed, f)
-		case f.Code == finding.LogStartFileMalformed && extent.Latest.IsProved():
+		case f.Code == finding.LogStartFileMalformed && x.Latest.IsProved():
 			needed = append(needed, f)
 		case isIndex(f.At.File) && takesDirOffline(l.Partition.LogDir.RecoveryPoints) && !hasDamagedBatches(p):
 			// Without the recovery points, Kafka would rebuild this index. The planner does so if its new line passes it.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"kafsck/internal/historytest"
@@ -104,6 +105,9 @@ func (o *operator) choose(s step) step {
 	if s.offers("--disputed") != "" {
 		return step{Kind: s.Kind, Command: o.answerAsOwner(s), Continues: true}
 	}
+	if command := o.answerOnDeletion(s); command != "" {
+		return step{Kind: "plan", Command: command, Continues: true}
+	}
 	isRepair := s.Kind == "repair" || s.Kind == "plan"
 	if plan := s.offers("plan"); plan != "" && isRepair && o.hasCopied {
 		return step{Kind: "plan", Command: plan, Continues: true} // A repair of the copies would not reach the brokers.
@@ -117,6 +121,22 @@ func (o *operator) answerAsOwner(s step) string {
 		return s.Instead[0].Command
 	}
 	return s.Instead[1].Command
+}
+
+var asksOnDeletion = regexp.MustCompile(`^Find out whether a client had deleted offsets? (?:\d+–)?(\d+) of (\S+)\. `)
+
+// answerOnDeletion returns the command for what the owners of the data know about a later log start, or "".
+func (o *operator) answerOnDeletion(s step) string {
+	m := asksOnDeletion.FindStringSubmatch(s.Text)
+	if m == nil {
+		return ""
+	}
+	last, _ := strconv.ParseInt(m[1], 10, 64) // it has only digits
+	isWanted := func(r historytest.Record) bool { return r.OnLeader && r.Offset <= last && !r.Deleted }
+	if slices.ContainsFunc(o.history.Truth.Partition(m[2]).Records, isWanted) {
+		return s.offers("--only")
+	}
+	return s.offers("--freed")
 }
 
 var downFlag = regexp.MustCompile(`--down ID\b`)

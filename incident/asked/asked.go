@@ -87,6 +87,8 @@ func Report(opt *model.Options, p *model.Partition) {
 	}
 	if c.Outcome.HasLeader() {
 		c.compareStart()
+		c.compareLine()
+		c.findOnlyInBackup()
 		c.compareRemoteEpochs()
 		c.excuseLeadersGaps()
 		if _, hasFailed := p.Cluster.FailedRepairs[p.Name]; hasFailed && !c.own.Broker.Is(c.State.Leader) {

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // compareStart reports a replica that begins later than its leader's log. Retention runs on each replica by itself, so that
@@ -72,4 +75,59 @@ func (c *comparison) compareRemoteEpochs() {
 		c.p.Findings = append(c.p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),
 			Summary: "leader-epoch-checkpoint lacks the epochs of " + words.Offsets(from, own[0].StartOffset) + ", so this broker deletes those remote segments once it leads"})
 	}
+}
+
+// compareLine reports a stopped replica whose log start lies inside a segment, and above that of the leader.
+func (c *comparison) compareLine() {
+	x := c.p.ExtentOf(c.own)
+	hidden := replica.Span{From: max(c.State.Log.Start, x.Local), To: x.Line.Offset}
+	isOwnChoice := c.own.Broker.In(c.opt.Freed) || clusterstate.IsRepartition(c.p.Topic)
+	isComparable := c.opt.Files && c.Outcome == model.AskedFollows && x.Line.IsProved()
+	retention := c.State.Log.Retention
+	hasExpired := retention != nil && hidden.To <= retention.Unexpired
+	hidesRecords := hidden.From < hidden.To && hidden.To <= x.End && !hasExpired
+	if !isComparable || isOwnChoice || !hidesRecords {
+		return
+	}
+	c.p.Findings = append(c.p.Findings, model.LaterStartFinding(c.p, c.own, model.NodeRef(c.State.Leader), hidden))
+}
+
+// findOnlyInBackup sets OnlyInBackup. Once the leader has restarted, segments that somebody has removed there look like
+// retention, so their age decides. The times of the moved files give that without reading them.
+func (c *comparison) findOnlyInBackup() {
+	leader := c.State.Log
+	ends := c.own.Log.Partition.Prestart
+	var deleted int64
+	for _, end := range ends {
+		if start := end.Origin.Start; start != nil {
+			deleted = max(deleted, min(start.Offset, start.Line))
+		}
+	}
+	for _, end := range ends {
+		moved := end.Origin
+		if !moved.IsMoved || len(moved.Segments) == 0 || clusterstate.IsRepartition(c.p.Topic) {
+			continue
+		}
+		only := replica.Span{From: max(moved.Segments[0].Base, deleted), To: min(leader.Start, moved.Last.End)}
+		if only.From < only.To && !c.mayHaveExpired(moved, only.To) {
+			c.OnlyInBackup = only
+		}
+	}
+}
+
+// mayHaveExpired reports whether retention explains why the leader lacks the records of a moved log below an offset.
+func (c *comparison) mayHaveExpired(moved *logdir.PrestartOrigin, to int64) bool {
+	// The records of a segment that reaches beyond that offset are only known to be newer than the segment before it.
+	writtenUs := moved.Segments[0].ModifiedUs
+	for i, s := range moved.Segments[1:] {
+		if s.Base <= to {
+			writtenUs = moved.Segments[i].ModifiedUs
+		}
+	}
+	nowMs := c.opt.NowMs
+	if state := c.p.Cluster.State; state != nil {
+		nowMs = state.EndTimeMs
+	}
+	bytes := c.own.Log.Bytes
+	return c.p.MayHaveExpired(nowMs-writtenUs/1000, bytes, false)
 }

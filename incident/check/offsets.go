@@ -21,7 +21,7 @@ func Offsets(l *replica.Log, s Subject) []finding.Finding {
 }
 
 // logStart reports a log start offset above the log end, for which LogLoader.load deletes all segments. That is right
-// if another file confirms the deletion. It also reports one that is negative or outdated.
+// if another file confirms the deletion. It also reports one that is negative, or that the other files contradict.
 func logStart(l *replica.Log, s Subject) []finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.LogStarts.Line(l.Partition)
@@ -41,8 +41,10 @@ func logStart(l *replica.Log, s Subject) []finding.Finding {
 	case s.Extent.IsLineWrong() && (v <= l.LogEndOffset || len(l.Checkpoint) > 0):
 		at.From = max(first, s.Extent.ProvedDeletion())
 		at.To = v
-		f = raise(finding.LogStartOutdated, loss, at, fmt.Sprintf("log-start-offset-checkpoint still says %d from before a truncation, so the next start hides %s", v, span(at.From, v)),
+		f = raise(finding.LogStartOutdated, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, which no other file confirms, so the next start hides %s", v, span(at.From, v)),
 			says("%s", s.Extent.Line.Why))
+	case s.Extent.HasUncutEpochs():
+		f = raisef(finding.EpochStartWrong, warning, s.At(l.Partition.EpochsFile.Path), "leader-epoch-checkpoint begins below the log start, %d, which another replica confirms", v)
 	default:
 		return nil
 	}

@@ -18,15 +18,17 @@ func (v *view) oldestRemoved() []finding.Finding {
 		return nil
 	}
 	first, entry := l.Segments[0].BaseOffset, l.Checkpoint[0]
-	if _, known := dir.LogDir.LogStarts.Line(dir); known || dir.LogDir.LogStarts == nil || entry.StartOffset >= first {
+	line, hasLine := dir.LogDir.LogStarts.Line(dir)
+	mayBeTiered := dir.LogDir.LogStarts == nil || (hasLine && v.s.Extent.Remote.IsPossible())
+	if mayBeTiered || max(entry.StartOffset, line) >= first {
 		return nil
 	}
 	if len(l.Lineage) == 0 || l.Lineage[0].Epoch < entry.Epoch || first < 0 || entry.StartOffset < 0 {
 		return nil // the file belongs to another log, which another finding reports
 	}
 	at := v.s.At(l.Segments[0].Log.Path)
-	at.From, at.To = entry.StartOffset, first
+	at.From, at.To = max(entry.StartOffset, line), first
 	return only(raise(finding.OldestSegmentRemoved, note, at,
-		fmt.Sprintf("the log starts at offset %d; %s were not copied or were removed by hand, or the broker was killed while deleting them", first, span(entry.StartOffset, first)),
+		fmt.Sprintf("the log starts at offset %d; %s were not copied or were removed by hand, or the broker was killed while deleting them", first, span(at.From, first)),
 		finding.Evidence{Place: finding.InFile(dir.EpochsFile.Path), Claim: dir.EpochsFile.Path + ", first entry", Want: fmt.Sprintf("an offset of at least %d, since the broker updates the entry when it deletes old segments", first), Got: fmt.Sprintf("epoch %d from offset %d", entry.Epoch, entry.StartOffset)}))
 }

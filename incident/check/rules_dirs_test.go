@@ -24,7 +24,7 @@ var dirFaults = []fault{
 	{"lines for partitions that are not there, empty checkpoint files, topics with dots and dashes", codes("checkpoint-entry-orphan"), "BR-47a BR-47b BR-47c"},
 	{"the cleaner's position of a partition that lies on another disk", codes("cleaner-checkpoint-for-foreign-partition"), "BR-43"},
 	{"the cleaner's position outside of the log or in its active segment", codes("cleaner-position-out-of-range"), "BR-44a BR-44b BR-44c"},
-	{"a log start above the log end, negative, or inside a batch", codes("log-start-beyond-end", "log-start-negative"), "BR-46a BR-46b BR-46c"},
+	{"a log start above the log end, negative, or above the first epoch", codes("log-start-beyond-end", "log-start-negative", "log-start-outdated"), "BR-46a BR-46b BR-46c"},
 	{"no clean shutdown marker, and recovery points below the active segments: how much a start reads", codes("recovery-will-scan"), "BR-90 TestDirectoriesAndNodes"},
 	{"what the start of a broker does with all of these", nil, "TestStartOutcomes TestStartIdentity TestStartStrays"},
 	{"files that the broker's user may not read or write", codes("file-unreadable"), "BR-76a BR-76b TestUnreadableFile TestOwnersInAnArchive"},

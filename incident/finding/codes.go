@@ -68,6 +68,7 @@ const (
 	LogBytesZeroed                       Code = "log-bytes-zeroed"
 	LogStartBeyondEnd                    Code = "log-start-beyond-end"
 	LogStartFileMalformed                Code = "log-start-file-malformed"
+	LogStartsDiffer                      Code = "log-starts-differ"
 	LogStartOutdated                     Code = "log-start-outdated"
 	LogStartNegative                     Code = "log-start-negative"
 	LZ4HeaderChecksumWrong               Code = "lz4-header-checksum-wrong"

@@ -11,7 +11,6 @@ import (
 	"kafsck/incident/needs"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
-	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )
@@ -153,8 +152,7 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 // another replica was given with its older segments. Whoever copies only the newest segments does so on every broker.
 func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	dir := c.Log.Partition
-	isDeleting := slices.ContainsFunc(dir.Segments, func(x *logdir.Segment) bool { return x.Suffix != logdir.NoSuffix })
-	isExplained := dir.IsLoose() || isDeleting || p.ExtentOf(c).HasRemotePart()
+	isExplained := dir.IsLoose() || isDeletingOldest(c) || p.ExtentOf(c).HasRemotePart()
 	if isExplained || model.MayBeDeleting(p, c) {
 		return
 	}

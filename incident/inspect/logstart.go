@@ -17,7 +17,7 @@ func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.F
 	x := s.Extent
 	dir := c.Log.Partition.LogDir
 	isMalformed := dir.LogStarts != nil && dir.LogStarts.Malformed != nil
-	losesStart := x.IsLineLost && x.Latest.IsPossible() && !x.HasRemotePart()
+	losesStart := x.IsLineLost && x.Latest.IsPossible() && (!x.HasRemotePart() || x.LeftLine > 0)
 	isJudged := c.State == replica.Live && !inc.Options.FilesOnly
 	if !losesStart || isMalformed || !isJudged {
 		return nil
@@ -25,6 +25,8 @@ func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.F
 	at := s.At(path.Join(dir.Path, "log-start-offset-checkpoint"))
 	fault := "has no line for this log"
 	switch file := dir.LogStarts; {
+	case x.LeftLine > 0:
+		fault = "has no line for this log, which was moved here from another disk"
 	case file == nil:
 		fault = "is missing"
 	case file.File.Size == 0:

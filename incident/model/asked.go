@@ -82,6 +82,8 @@ type Asked struct {
 	HasOldest bool
 	// WasShortened is set if Kafka has deleted records here that the leader has, and that today's retention would keep.
 	WasShortened bool
+	// OnlyInBackup are the oldest offsets of a moved log, if the leader lacks them and retention does not explain that.
+	OnlyInBackup replica.Span
 	// Tail are the truncated records, if an ordinary failover explains them. They are exported like losses, but do not count.
 	Tail []Loss
 }

@@ -25,9 +25,11 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 		return x
 	}
 	x.Listed = listedStart(c)
+	x.IsListedCurrent = p.isListedCurrent(c)
 	x.Line = p.judgeLine(c)
+	x.LeftLine = leftLine(c)
 	x.IsEmptiedByStart = c.State.Served() && p.isEmptiedByStart(c)
-	x.IsLineLost = x.IsEmptiedByStart || isLineLost(c) || (c.State.Served() && wasLeftOutByStart(c))
+	x.IsLineLost = x.IsEmptiedByStart || x.LeftLine > 0 || isLineLost(c) || wasLeftOutByStart(c)
 	x.Remote = p.remotePart(c)
 	line, _ := lineOf(c)
 	x.Loaded = max(x.Local, line)
@@ -131,12 +133,13 @@ func (p *Partition) witnesses(c *Copy) (others []*Copy) {
 func (p *Partition) judgeLine(c *Copy) extent.Claim {
 	line, ok := lineOf(c)
 	proved := func(why string) extent.Claim { return extent.Claim{Offset: line, Strength: extent.Proved, Why: why} }
-	switch {
-	case !ok || line < 0:
+	if !ok || line < 0 {
 		return extent.Claim{Offset: line}
-	case p.isLineOutdated(c, line):
-		return extent.Claim{Offset: line, Why: "leader-epoch-checkpoint begins below it, and a deletion would have cut that file first"}
-	case line <= c.Log.LogEndOffset:
+	}
+	if claim, isDoubted := p.doubtLine(c, line); isDoubted {
+		return claim
+	}
+	if line <= c.Log.LogEndOffset {
 		return proved("log-start-offset-checkpoint says so")
 	}
 	if first, ok := firstEntry(c); ok && first.StartOffset >= line {

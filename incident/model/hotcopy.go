@@ -30,8 +30,10 @@ type Undetermined struct {
 	Why      string
 	// Unreadable is set if the cause is a failed read, rather than a hot copy or a bundle.
 	Unreadable bool
-	// Uncopied is set if the cause is that later segments of a loose log may not have been copied.
+	// Uncopied is set if the cause is that some segments may not have been copied. Those are the later ones of a loose log,
+	// unless IsOldest is set.
 	Uncopied bool
+	IsOldest bool `cbor:",omitempty"`
 	// Replace is the part of the Collect command that writes a new bundle. It is the same for all partitions of
 	// that bundle.
 	Replace string

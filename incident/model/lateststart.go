@@ -41,6 +41,9 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 	if !c.State.Served() {
 		return extent.Claim{}, extent.Readable
 	}
+	if x.LeftLine > x.Loaded {
+		return extent.Claim{Offset: x.LeftLine, Strength: extent.Proved, Why: "another disk of this broker still has that line"}, extent.InDoubt
+	}
 	if len(l.Checkpoint) > 0 && l.Checkpoint[0].StartOffset <= x.Loaded {
 		return extent.Claim{}, extent.Readable
 	}

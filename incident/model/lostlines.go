@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // isEmptiedByStart reports whether a start has emptied the log starts and the recovery points of a copy's log directory.
@@ -35,9 +36,36 @@ func (p *Partition) hasJustGotFirstLogs(c *Copy) bool {
 // wasLeftOutByStart reports whether a start has failed before it had loaded a copy's log. A broker with ZooKeeper then shuts
 // down, and writes the clean marker and the lines of the other logs. A complete shutdown writes a recovery point for every log.
 func wasLeftOutByStart(c *Copy) bool {
+	if !c.State.Served() {
+		return false
+	}
 	dir := c.Log.Partition.LogDir
 	lacksLines := lacksLine(c, dir.RecoveryPoints) && lacksLine(c, dir.LogStarts)
 	return dir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
+}
+
+// leftLine returns Extent.LeftLine. Kafka reads only the checkpoints of the disk on which it finds a log. A running broker
+// rewrites both files within a minute of a move of its own.
+func leftLine(c *Copy) int64 {
+	dir := c.Log.Partition
+	_, hasLine := lineOf(c)
+	isRunning := dir.LogDir.InUse() || c.Hot()
+	if c.State != replica.Live || hasLine || isRunning || dir.LogDir.Broker == nil {
+		return 0
+	}
+	for _, disk := range dir.LogDir.Broker.Dirs {
+		line, found := disk.LogStarts.Line(dir)
+		if !found || line <= 0 || line > c.Log.LogEndOffset {
+			continue
+		}
+		first, hasEntry := firstEntry(c)
+		isOfThisLog := !hasEntry || first.StartOffset >= line
+		hasOwnLog := slices.ContainsFunc(disk.Partitions, func(other *logdir.Partition) bool { return other.Name() == dir.Name() })
+		if isOfThisLog && !hasOwnLog {
+			return line
+		}
+	}
+	return 0
 }
 
 // lacksLine reports whether a checkpoint is well-formed, and has no line for a copy.

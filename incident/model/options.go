@@ -52,7 +52,8 @@ type Options struct {
 	Dead []int32
 	// Gone are names or patterns of partitions that no disk has any more. They apply only to those without a directory.
 	Gone []string
-	// Freed are the brokers on which space has been freed since their server logs reported a full disk.
+	// Freed are the brokers on which space has been freed since their server logs reported a full disk, or whose oldest records
+	// are meant to be gone.
 	Freed []int32
 	// NewDisks are the brokers whose empty log directories are on new disks.
 	NewDisks []int32

@@ -5,15 +5,16 @@ import (
 
 	"kafsck/broker/processes"
 	"kafsck/format/kraft"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 )
 
-// WithoutEpochs returns the first offsets of a running broker's tiered log, if a crash has undone their deletion. Its
-// leader-epoch-checkpoint stays cut, and Kafka serves no remote record whose epoch it does not know.
-func WithoutEpochs(p *Partition, c *Copy) (offsets replica.Span, found bool) {
+// UndoneDeletion returns the first offsets of a log, if a crash has undone their deletion. Only its leader-epoch-checkpoint
+// stays cut. Kafka serves those records again, but no remote one whose epoch it does not know.
+func UndoneDeletion(p *Partition, c *Copy) (offsets replica.Span, found bool) {
 	x := p.ExtentOf(c)
 	first, hasEntry := firstEntry(c)
-	if !hasEntry || !x.Remote.IsProved() || !c.mayBeRunning() {
+	if !hasEntry || !p.mayHaveUndone(c, x, first.StartOffset) {
 		return offsets, false
 	}
 	line, _ := lineOf(c)
@@ -24,7 +25,35 @@ func WithoutEpochs(p *Partition, c *Copy) (offsets replica.Span, found bool) {
 		}
 	}
 	offsets = replica.Span{From: max(line, lowest), To: min(first.StartOffset, x.End)}
-	return offsets, offsets.From < offsets.To && (isLineCurrent(c, &x) || p.wasCutBeforeRestart(c))
+	isUndone := isLineCurrent(c, &x) || p.wasCutBeforeRestart(c) || p.leadsWithout(c, first.StartOffset)
+	return offsets, offsets.From < offsets.To && isUndone
+}
+
+// mayHaveUndone reports whether the first entry of a copy's file can be a deletion that no repair and no leader brings back.
+func (p *Partition) mayHaveUndone(c *Copy, x extent.Extent, entry int64) bool {
+	if x.Remote.IsProved() {
+		return c.mayBeRunning() // a stopped log gets its epochs from a repair
+	}
+	isExcused := x.DeletedBelow() > x.Loaded && !x.IsLineLost && !x.IsLineWrong()
+	if !isExcused || p.isRepartition() { // Kafka Streams repeats its deletions
+		return false
+	}
+	return !slices.ContainsFunc(p.ReadableLive(), func(other *Copy) bool {
+		mayLead := other == p.Ruling.LeaderCopy || (p.Ruling.Leader == nil && other.Broker.In(p.Ruling.Eligible))
+		if other == c || !mayLead {
+			return false
+		}
+		theirs := p.ExtentOf(other)
+		hasOtherRecords := other.Log.DivergesFrom(c.Log) && other.Log.SharedEnd(c.Log) < entry
+		return hasOtherRecords || max(theirs.Loaded, theirs.HiddenBelow()) >= entry
+	})
+}
+
+// leadsWithout reports whether a running follower has a deletion that its leader lacks. It can then only have had it from an
+// earlier leader.
+func (p *Partition) leadsWithout(follower *Copy, start int64) bool {
+	leader := p.Ruling.LeaderCopy
+	return p.IsReadAfter(leader, follower) && follower.mayBeRunning() && p.latestStartOf(leader) < start
 }
 
 // wasCutBeforeRestart reports whether a copy's leader-epoch-checkpoint was last written when its broker took over a partition
@@ -35,6 +64,9 @@ func (p *Partition) wasCutBeforeRestart(c *Copy) bool {
 	latest := c.Log.Credible().Latest()
 	at := slices.IndexFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == latest })
 	if written.IsZero() || at < 1 || p.Changes[at-1].Leader >= 0 {
+		return false
+	}
+	if first, ok := firstEntry(c); ok && c.Log.Lineage.At(first.StartOffset-1) == latest { // the deleted records are from after that start
 		return false
 	}
 	isFromElection := c.Broker.Is(p.Changes[at].Leader) && written.Add(-CopySlack).UnixMilli() <= p.Changes[at].TimeMs

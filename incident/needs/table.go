@@ -120,6 +120,7 @@ var table = map[finding.Code]row{
 	finding.LogStartBeyondEnd:                    repair,
 	finding.LogStartOutdated:                     repair,
 	finding.LogStartNegative:                     repair,
+	finding.LogStartsDiffer:                      {Decision, Refetch},
 	finding.CleanerPositionOutOfRange:            repair,
 	finding.CleanerCheckpointForForeignPartition: repair,
 	finding.RemoteIndexCacheCorrupt:              none,

@@ -29,6 +29,7 @@ var causes = map[string]cause{
 	"epoch-range-missing":        onSomeReplica(hasUndoneDeletion),
 	"log-start-file-malformed":   onSomeReplica(hasDeletedRecords), // the file is empty until a broker has run for half a minute
 	"log-start-beyond-end":       onSomeReplica(truncatedBelowStart),
+	"log-starts-differ":          beginsApart,
 	"log-start-outdated":         onSomeReplica(truncatedBelowStart),
 	"replica-far-behind-own-hw":  onSomeReplica(truncatedCommitted),
 	"offset-gap":                 onSomeReplica(hasHole),
@@ -102,6 +103,13 @@ func hasUndoneDeletion(p *Partition, b Broker) bool {
 // hasDeletedAboveStart is hasUndoneDeletion for records that may be only in the remote tier.
 func hasDeletedAboveStart(p *Partition, b Broker) bool {
 	return slices.ContainsFunc(p.Records, func(r Record) bool { return r.Deleted && r.Offset >= b.Start })
+}
+
+// beginsApart reports whether some replica serves a record below the start of the one that a finding names.
+func beginsApart(t *Truth, p *Partition, f finding) bool {
+	return onSomeReplica(func(p *Partition, b Broker) bool {
+		return slices.ContainsFunc(p.Brokers, func(other Broker) bool { return other.HasLog() && other.Start < b.Start })
+	})(t, p, f)
 }
 
 // truncatedBelowStart reports whether a replica has truncated to below deleted records. Its checkpoint keeps the old start for a while.

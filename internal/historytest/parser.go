@@ -37,7 +37,7 @@ var exampleValues = map[string]string{
 // inputFlags name something that the example lacks. If kafsck complains about such a value, the command runs again without it.
 var inputFlags = []string{
 	"--accept-loss", "--acks", "--adopt", "--against", "--applied", "--before", "--confirm", "--dead", "--disputed", "--freed", "--from", "--gone", "--known",
-	"--manifest", "--new-disk", "--nodes", "--saved", "--scan", "--server-log", "--server-properties", "--tails", "--topic-id", "--verify", "--with",
+	"--manifest", "--new-disk", "--nodes", "--only", "--saved", "--scan", "--server-log", "--server-properties", "--tails", "--topic-id", "--verify", "--with",
 }
 
 // withoutPaths are the verbs whose first argument is no PATH.

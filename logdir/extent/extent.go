@@ -38,15 +38,21 @@ type Extent struct {
 	// Listed is the offset of the first entry of leader-epoch-checkpoint. It is Possible unless there is none, the file is
 	// malformed, or intact batches contradict that entry.
 	Listed Claim
+	// IsListedCurrent is set for an untiered log after a clean stop. That file then shows every deletion, whereas it can lag after a crash.
+	IsListedCurrent bool
 	// Recorded is where the log begins according to that file. Retention cuts it together with the log, so this is below Local
 	// only if earlier segments are elsewhere, or if something other than Kafka has removed them.
 	Recorded int64
 
 	// Line is the copy's line in log-start-offset-checkpoint. It is Refuted if there is none, if it is negative, if it
 	// lies above End and no other file confirms the deletion, or if it is older than the records below it.
+	// It is only Possible if the other files contradict it, because those may be the wrong ones.
 	Line Claim
-	// IsLineLost is set if that file is malformed, cut off, empty or missing, or if a failed start has left out this log, so that a start forgets a deletion within a segment.
+	// IsLineLost is set if a start forgets a deletion within a segment. That file is malformed, cut off, empty or missing, or a
+	// failed start has left out this log, or the log was moved to another disk by hand.
 	IsLineLost bool
+	// LeftLine is the line that such a move has left on the other disk, or 0.
+	LeftLine int64
 	// IsEmptiedByStart is set if the cause is a start that ended before it had loaded the logs. The recovery points are lost too.
 	IsEmptiedByStart bool
 
@@ -81,6 +87,16 @@ func (x Extent) HasRemotePart() bool { return x.Remote.IsPossible() && x.Remote.
 
 // IsLineWrong reports whether the copy has a line that cannot be its log start. Latest then says what the other files show.
 func (x Extent) IsLineWrong() bool { return !x.Line.IsProved() && x.Line.Offset != 0 }
+
+// ListsBelowLine reports whether leader-epoch-checkpoint begins among the records that the line hides. A deletion cuts that file first.
+func (x Extent) ListsBelowLine() bool {
+	return x.Listed.IsPossible() && max(x.Listed.Offset, x.Local) < min(x.Line.Offset, x.End)
+}
+
+// HasUncutEpochs reports whether leader-epoch-checkpoint is wrong, because it lacks a deletion that other replicas confirm.
+func (x Extent) HasUncutEpochs() bool {
+	return x.IsListedCurrent && x.Line.IsProved() && x.ListsBelowLine()
+}
 
 // DeletedBelow returns the offset below which a deletion excuses a finding. If the line is lost or wrong, that takes a
 // proof: no repair keeps an unproved log start, so the broker will serve those records and needs their epochs.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
+	"kafsck/logdir/extent"
 	"kafsck/repair/plan"
 )
 
@@ -30,6 +31,9 @@ func ChooseLogStart(p *model.Partition, c *model.Copy, entry, end int64) NewLogS
 	if x.Latest.IsPossible() {
 		deleted = x.Latest.Offset
 	}
+	if x.Line.Strength == extent.Possible {
+		deleted = max(deleted, min(x.Line.Offset, end))
+	}
 	entryFits := entry >= 0 && entry <= max(end, deleted)
 	if entryFits {
 		deleted = max(deleted, entry)
@@ -44,8 +48,8 @@ func ChooseLogStart(p *model.Partition, c *model.Copy, entry, end int64) NewLogS
 	}
 	firstEpoch := x.Listed.Offset
 	hasEpochs := x.Listed.IsPossible()
-	endangersRemotePart := x.HasRemotePart() && hasEpochs && firstEpoch < entry
-	if entryFits && !endangersRemotePart {
+	isContradicted := (x.HasRemotePart() || x.IsListedCurrent) && hasEpochs && firstEpoch < entry
+	if entryFits && !isContradicted {
 		start.Offset = max(start.Offset, entry)
 	}
 	// The other replicas can have missed a deletion, so only the copy's own epoch file refutes a line above its end.

@@ -52,6 +52,8 @@ func meaning(d *model.Divergence) string {
 		s = a + " and " + b + " have different batches in the same leader epoch, which Kafka does not notice"
 	case diff.MissingRange:
 		s = "missing on " + fault
+	case diff.LogStart:
+		s = fault + " begins after these, and the others delete them once it leads"
 	case diff.Damaged:
 		s = "damaged on " + fault
 	case diff.RecordLoss:
@@ -264,7 +266,7 @@ func (t *Diff) compare(it *item, x *model.Partition) {
 var differenceNames = map[diff.Kind]string{
 	diff.EpochFork: "diverged", diff.ContentFork: "different records", diff.SameEpochConflict: "diverged within an epoch",
 	diff.Behind: "diverged", diff.LeaderBehind: "leader is shorter", diff.MissingRange: "records missing", diff.RecordLoss: "keys missing",
-	diff.MissedTombstone: "tombstone missed", diff.MissedMarker: "marker missed",
+	diff.MissedTombstone: "tombstone missed", diff.MissedMarker: "marker missed", diff.LogStart: "different starts",
 }
 
 // normalReason says why a difference is harmless.

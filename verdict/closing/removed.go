@@ -35,6 +35,11 @@ func (a *account) findRemoved() {
 		}
 	}
 	for _, c := range a.old.ReadableLive() {
+		// The new log has taken over the start of a replica whose oldest segments were removed by hand.
+		if s := a.old.UnexcusedOf(c); s.From < s.To && s.To == l.LogStartOffset && a.old.ExtentOf(c).Recorded < a.old.ExtentOf(c).Local {
+			a.expiredBelow = min(a.expiredBelow, s.From)
+			a.removed = spans.Merge(append(a.removed, s))
+		}
 		if a.now.Compacted() && c.Broker.Is(a.leader.Broker.ID) {
 			a.removed = spans.Merge(append(a.removed, a.vanishedSegments(c.Log)...))
 		}

@@ -27,7 +27,11 @@ func (a *account) findUndone() {
 	now := a.now.ExtentOf(a.leader)
 	found := UndoneDeletion{Topic: a.now.Topic, Partition: a.now.Number, Broker: a.leader.Broker.ID, From: max(now.Loaded, now.HiddenBelow())}
 	for _, c := range a.old.ReadableLive() {
-		deleted := a.old.ExtentOf(c).ProvedDeletion()
+		x := a.old.ExtentOf(c)
+		if x.ListsBelowLine() { // the step destroys records, so both files must show the deletion
+			continue
+		}
+		deleted := x.ProvedDeletion()
 		to := a.endOfSharedRecords(c, min(deleted, c.Log.LogEndOffset))
 		if to <= max(found.From, found.To) || a.mayBeByRetention(deleted) {
 			continue

@@ -141,5 +141,8 @@ func afterStart(p *model.Partition, c *model.Copy) Holding {
 		}
 	}
 	h.Merge(belowSegments(p, c))
+	if s := p.UnexcusedOf(c); s.From < s.To {
+		h.Remove(s.From, s.To)
+	}
 	return h
 }

@@ -37,11 +37,11 @@ func TestUnkeptWhileAllBrokersAreDown(t *testing.T) {
 		{"Both sides of a fork without epochs are kept", `
 			replica 1 ; segment 0 ; message magic=1 count=8
 			replica 2 ; segment 0 ; message magic=1 count=5 ; message magic=1 count=3 value=other%d`, "1 e-1:5..8, 2 e-1:5..8"},
-		{"What retention has removed from one replica is not kept", complete + "replica 2 e0:4..10 ; logstart 4", ""},
+		{"What retention has removed from one replica is not kept", "create 1,2,3 retention.ms=1 ; replica 1 e0:0..10 ; replica 2 e0:4..10 ; logstart 4", ""},
 		{"Records below a log start are kept from a copy that still serves them",
-			"create 1,2,3 ; replica 1 e0:0..20 ; logstart 10 ; replica 2 e0:0..15 ; replica 3 e0:0..5", "1 e0:10..20, 2 e0:5..10"},
+			"create 1,2,3 ; replica 1 e0:0..20 ; logstart 10 ; epochs 0:10 ; replica 2 e0:0..15 ; replica 3 e0:0..5", "1 e0:10..20, 2 e0:5..10"},
 		{"Each of two log starts passes its records on",
-			"create 1,2,3,4 ; replica 1 e0:0..20 ; logstart 12 ; replica 2 e0:0..15 ; logstart 8 ; replica 3 e0:0..10 ; replica 4 e0:0..5", "1 e0:12..20, 2 e0:8..12, 3 e0:5..8"},
+			"create 1,2,3,4 ; replica 1 e0:0..20 ; logstart 12 ; epochs 0:12 ; replica 2 e0:0..15 ; logstart 8 ; epochs 0:8 ; replica 3 e0:0..10 ; replica 4 e0:0..5", "1 e0:12..20, 2 e0:8..12, 3 e0:5..8"},
 		{"Without such a copy, they are kept all the same", "create 1,2 ; replica 1 e0:0..20 ; logstart 10 ; replica 2 e0:0..5", "1 e0:5..20"},
 		{"Log recovery deletes the records after damage", complete + "replica 2 e0:0..10 ; damage batch=4 field=crc", "1 e0:4..10"},
 		{"Zeros between batches are damage", complete + "replica 2 e0:0..4 ; raw zeros=4096 ; records e0:5..10", "1 e0:4..10"},

@@ -113,7 +113,7 @@ func Leadership(x *model.Partition) (out Lines) {
 	}
 	if best != nil && l.Election() == "" {
 		out.Add("decide", "do not elect a leader yet. First add the missing replica to these inputs"+
-			words.If(slices.ContainsFunc(l.Absent, model.AbsentReplica.StartsEmpty), ", and keep its broker stopped", ", or start its broker"))
+			words.If(slices.ContainsFunc(l.Absent, model.AbsentReplica.StartsEmpty), "", ", or start its broker"))
 	}
 	if l.Unclean.Enabled && best != nil && !best.Leads {
 		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"). While there is no leader, the controller elects the first replica that comes up")

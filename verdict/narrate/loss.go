@@ -167,7 +167,7 @@ func UndeterminedProse(u model.Undetermined) string {
 	if u.Collect != "" {
 		return u.Why
 	}
-	if u.Uncopied {
+	if u.Uncopied && !u.IsOldest {
 		return fmt.Sprintf("%s. Those of %s end at offset %d, but its other files name offset %d", u.Why, u.Broker.Label(), u.From, u.To)
 	}
 	return u.Broker.Label() + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", u.Why)

@@ -15,8 +15,16 @@ func (r *facts) leftOnDisk() (lines []string) {
 		lines = append(lines, "Backup: "+e.Path+" ("+words.Bytes(e.Bytes)+")")
 	}
 	those := words.Plural(len(a.Backups), "it", "them")
+	var only words.Phrases
+	for _, x := range a.Replicas {
+		if s := x.OnlyInBackup; s.From < s.To {
+			only.Addf("%s of %s", words.Offsets(s.From, s.To), x.Name)
+		}
+	}
 	switch {
 	case len(a.Backups) == 0:
+	case len(only) > 0:
+		lines = append(lines, "Keep "+those+", unless a client has deleted "+words.Few(only, examples)+". The leader lacks those, and retention does not explain that.")
 	case r.Case.Quick.Used:
 		lines = append(lines, "Delete "+those+" only once this says DONE: "+r.verdictOn(r.Paths, false))
 	default:

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 )
 
 // nameCopies returns the steps for logs without Kafka's names. One of them never supplies a repair or a restore of another.
@@ -29,13 +30,26 @@ func (r *runbook) nameCopies() steps.List {
 
 // addUncopied asks for the rest of logs of which only a part may have been copied, and reports whether there are any.
 func (r *runbook) addUncopied() bool {
-	if r.addEarlierSegments() {
+	if r.addEarlierSegments() || r.addOldestSegments() {
 		return true
 	}
 	if r.Case.Seen.Uncopied == 0 {
 		return false
 	}
 	r.add(steps.AddInput, "add the later segments", nil, "Add the later segments, and run this again. If the broker has none, run kafsck on its entire log directory.")
+	return true
+}
+
+// addOldestSegments asks for the segments that only an epoch file shows, and reports whether it has.
+func (r *runbook) addOldestSegments() bool {
+	brokers := r.Case.Seen.LacksOldest
+	if len(brokers) == 0 {
+		return false
+	}
+	s := r.add(steps.AddInput, "add the oldest segments", nil, "Add the oldest segments of %s from the disk or a backup, and run this again.", narrate.Brokers(brokers))
+	if known := ids(brokers); len(known) == len(brokers) {
+		s.Instead = []steps.Alternative{r.alternative("If they are gone for good, or do not matter:", task.Verdict, "--freed", words.Join(known, ","))}
+	}
 	return true
 }
 

@@ -30,6 +30,10 @@ const (
 
 // byHand adds the advice of a finding that no plan repairs.
 func (r *runbook) byHand(f *finding.Finding) {
+	if f.Code == finding.LogStartsDiffer {
+		r.chooseStart(f)
+		return
+	}
 	advice := cmp.Or(f.ByHand, f.Next)
 	if advice == "" {
 		return

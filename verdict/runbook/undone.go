@@ -1,9 +1,16 @@
 package runbook
 
 import (
+	"slices"
+
 	"kafsck/broker/kafkacmd"
+	"kafsck/incident/finding"
 	"kafsck/internal/steps"
 	"kafsck/internal/task"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/repair/plan"
+	"kafsck/verdict"
 	"kafsck/verdict/narrate"
 )
 
@@ -23,4 +30,22 @@ func (r *runbook) repeatDeletions() {
 	s.Command = kafkacmd.DeleteRecords(r.restart.Release, starts)
 	s.Optional = true
 	s.Task = new(task.Notice)
+}
+
+// chooseStart offers both remedies for a replica that begins later than another one. No file shows which of them is right.
+func (r *runbook) chooseStart(f *finding.Finding) {
+	broker := verdict.BrokerNamed(f.At.Broker)
+	s := r.add(steps.Manual, "choose the log start", broker, "Find out whether a client had deleted %s of %s. They go on all replicas once %s leads.",
+		words.Offsets(f.At.From, f.At.To), f.At.Partition, narrate.Brokers(broker))
+	flags := slices.Concat([]string{"--only", string(plan.FixLine), "--out", r.Out(planFile)}, r.progressFlags())
+	lower := r.alternative("If not, plan a lower start for the stopped broker:", task.Plan, flags...)
+	if f.Unrepairable {
+		lower = steps.Alternative{Text: "If not, stop both brokers, replace that directory by a copy of the one that has those offsets, keep the old one, and run this again:", Command: r.Again(""), Repeats: true}
+	}
+	name, _ := logdir.ParseDirName(f.At.Partition) // replicas are compared only under the names that Kafka gives them
+	s.Instead = []steps.Alternative{
+		lower,
+		r.alternative("If so, get the remaining steps:", task.Verdict, "--freed", f.At.Broker),
+		{Text: "And once the brokers run, repeat the deletion:", Command: kafkacmd.DeleteRecords(r.restart.Release, []kafkacmd.LogStart{{Topic: name.Topic, Partition: name.Partition, Offset: f.At.To}})},
+	}
 }

@@ -1,0 +1,82 @@
+package inspect
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident/finding"
+	"kafsck/incident/model"
+	"kafsck/internal/lists"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// CompareStarts reports the replicas that begin later than the files explain. It runs after the search for losses, because
+// nothing is lost while another replica serves those records.
+func CompareStarts(opt *model.Options, p *model.Partition) {
+	if p.Ruling.Removed || p.Metadata.Foreign {
+		return
+	}
+	for _, c := range p.ReadableLive() {
+		if c.Broker.In(opt.Freed) || hasFaultOfStart(p, c) {
+			continue
+		}
+		offsets, holder := p.LaterStartOf(c, opt.Recovering)
+		if holder == nil {
+			continue
+		}
+		f := model.LaterStartFinding(p, c, holder.Broker, offsets)
+		if f.Unrepairable {
+			c.AtStart = max(c.AtStart, model.KeepsHole)
+		}
+		p.Findings = append(p.Findings, f)
+		p.Divergences = append(p.Divergences, startDivergence(p, c, holder, offsets))
+	}
+}
+
+func hasFaultOfStart(p *model.Partition, c *model.Copy) bool {
+	return slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
+		isOfStart := f.Code == finding.OldestSegmentRemoved || f.Code == finding.EpochFileLacksRemote
+		return isOfStart && f.Severity > finding.Note && f.At.Broker == c.Broker.Name
+	})
+}
+
+func startDivergence(p *model.Partition, c, holder *model.Copy, s replica.Span) model.Divergence {
+	d := model.Divergence{A: holder, B: c}
+	d.Divergence = diff.Divergence{Kind: diff.LogStart, From: s.From, To: s.To, CommonEnd: s.From, Bad: 1}
+	if c == p.Ruling.LeaderCopy {
+		d.A, d.B = c, holder
+		d.Bad = 0
+	}
+	d.Ruled = p.Ruling.Judged && d.A == p.Ruling.LeaderCopy
+	d.Sides[d.Bad] = diff.Side{Index: d.Bad, From: s.From, To: s.From, Epochs: []int32{}}
+	d.Sides[1-d.Bad] = diff.Side{Index: 1 - d.Bad, From: s.From, To: s.To, Epochs: append([]int32{}, holder.Log.Lineage.In(s.From, s.To)...)}
+	return d
+}
+
+// DoubtOldest calls the offsets undetermined that only the epoch file of a replica shows. Its oldest segments were either
+// removed by hand, or left out of the copy. The running cluster and the other replicas can show that they had expired.
+func DoubtOldest(opt *model.Options, p *model.Partition) {
+	if p.Ruling.Removed || p.Metadata.Foreign || (p.Asked != nil && p.Asked.Outcome.HasLeader()) {
+		return
+	}
+	for _, c := range p.ReadableLive() {
+		f, found := lists.Find(p.Findings, func(f finding.Finding) bool {
+			return f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note && f.At.Broker == c.Broker.Name
+		})
+		if !found || c.Broker.In(opt.Freed) || !p.ExtentOf(c).IsListedCurrent || isDeletingOldest(c) {
+			continue
+		}
+		hasDeleted := func(other *model.Copy) bool { return p.ExtentOf(other).Listed.Offset >= f.At.To }
+		if !slices.ContainsFunc(p.ReadableLive(), hasDeleted) {
+			p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: c.Broker, From: f.At.From, To: f.At.To, Uncopied: true, IsOldest: true,
+				Why: "its oldest segments were not copied, or were removed by hand"})
+		}
+	}
+}
+
+// isDeletingOldest reports whether Kafka has renamed the segment before the first one, which it does to delete or replace it.
+func isDeletingOldest(c *model.Copy) bool {
+	first := c.Log.Segments[0].BaseOffset
+	return slices.ContainsFunc(c.Log.Partition.Segments, func(s *logdir.Segment) bool { return s.Suffix != logdir.NoSuffix && s.BaseOffset < first })
+}
