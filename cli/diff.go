@@ -34,23 +34,28 @@ func newDiffCommand(a *console.App) *cobra.Command {
 	o := &diffOptions{}
 	cmd := &cobra.Command{
 		Use:   "diff PATH...",
-		Short: "Compare the replicas of each partition",
+		Short: "Compare the replicas of each partition, or copies from before and after",
 		Long: `Compare the replicas of each partition: what they have in common, every range
 in which they differ, and what kind of difference it is. Each replica is
 compared with the leader's, or with all others if there is no leader. For one
 partition, it begins with the fork and the records that each side lacks, and
 draws the leader epochs of each replica.
+Given the same brokers from two moments, it says what has changed: what was
+truncated, replaced, deleted, compacted or appended, and which directories are
+gone, new or moved. If the files do not show the order, the first PATH is before.
 
 --records shows the last common record, and then those that differ, as git diff
 would. They are decoded as in the browser. Without it, no value is printed.
 
 Folders, segments or archives that each hold one log are taken as copies of one
 partition, unless their topic ids differ or their names show different partitions.` + pathHelp + exitHelp(
-			"0  the replicas agree, or a follower only lags",
-			"1  they differ",
+			"0  the replicas agree or only lag, and all changes are ordinary",
+			"1  they differ, or a later copy has dropped records that may have been committed,",
+			"   has lost a directory, or has a lower high watermark or log start",
 			"2  something could not be read, a leader's disk is not among the inputs, or the logs could not be compared (3: both)"),
 		Example: `  kafsck diff leader/ follower/
   kafsck diff copies/
+  kafsck diff before/ after/
   kafsck diff --records 5 --partition orders-3 copies/
   kafsck diff --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
@@ -87,6 +92,7 @@ func diffCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	opt.All = o.all
 	opt.Compare = true
 	opt.CountDifferences = true
+	opt.NamedOrder = func(d *logdir.LogDir) int { return slices.Index(r.Paths, d.Input) }
 	opt.AmongNamed = r.Input.NamesReplicas()
 	opt.DivergencesOnly = opt.Known == nil && !a.JSON && a.Quiet // the steps need the losses
 	s, err := openCase(ctx, a, r, c, &r.Input, opt)
@@ -115,6 +121,7 @@ func diffOutput(s *session, _ shard.Question) verbOutput {
 		lines: func(j *report.JSON, p *model.Partition) {
 			j.Ruling(p)
 			j.Divergences(p)
+			j.Changes(p)
 		},
 		text: func() (func(*model.Partition), func() error) {
 			t := &diagnosis.Diff{Paths: s.paths, Scope: &s.scope, Width: columns(s.app.RawOut), ASCII: !utf8Locale(), Records: s.diffRecords}

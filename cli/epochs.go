@@ -41,6 +41,7 @@ Replicas have diverged if one would truncate its log to follow the other.
 A PATH may also be a leader-epoch-checkpoint without its log, under any name.` + pathHelp + exitHelp(
 			"0  every epoch checkpoint matches its log, and the replicas agree or only lag",
 			"1  a leader-epoch-checkpoint does not match its log, the replicas have diverged,",
+			"   a later copy has truncated records that may have been committed,",
 			"   or a batch is damaged or has an epoch that nothing confirms",
 			"2  something could not be read, or assumed copies have no batch in common (3: both)"),
 		Example: `  kafsck epochs copies/
@@ -74,6 +75,7 @@ func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		return err
 	}
 	defer s.close()
+	s.inc.ExpectChanges()
 	s.notUsed(s.inc.MissingPartitions())
 	var e *model.Epochs // of the current partition
 	bits := func(p *model.Partition) verdict.Status {
@@ -87,11 +89,15 @@ func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 				}
 			}
 		}
-		return verdict.EpochsStatus(e) | verdict.PairingStatus(p)
+		_, isTruncated := verdict.Truncation(p)
+		return verdict.EpochsStatus(e) | verdict.PairingStatus(p) | verdict.StatusOf(isTruncated, false)
 	}
 	return s.writeOutput(ctx, verbOutput{
 		verb: "epochs", bits: bits,
-		lines: func(j *report.JSON, p *model.Partition) { j.Epochs(p, e) },
+		lines: func(j *report.JSON, p *model.Partition) {
+			j.Epochs(p, e)
+			j.Changes(p)
+		},
 		text: func() (func(*model.Partition), func() error) {
 			t := &diagnosis.Epochs{Paths: s.paths, Scope: &s.scope, All: o.all || s.paths.Full, Width: columns(a.RawOut), ASCII: o.ascii || !utf8Locale()}
 			return func(p *model.Partition) { t.Add(p, e) }, func() error { s.explainErrors(); return t.Print(a.Stdout) }

@@ -111,7 +111,7 @@ an error or an interrupt leaves no file.
 	f.BoolVar(&o.Deleted, "deleted", false, "only deleted topics whose files remain")
 	f.BoolVar(&o.BelowStart, "below-log-start", false, "only records that retention or kafka-delete-records.sh removed, and whose files remain")
 	f.Var(&o.TopicIDs, "topic-id", "only the topic with this `ID`, for a name that several topics have had; may be repeated")
-	f.StringVar(&o.Against, "against", "", "with --lost: compare with the log in `LEADER_DIR`, and treat its broker as the leader")
+	f.StringVar(&o.Against, "against", "", "with --lost: compare with the logs in `LEADER_DIR`; where it has one replica, treat that as the leader")
 	f.Var(&o.Grades, "grade", "with --lost: select records by whether they were committed; give one or more of yes,unknown,no. unproved selects the records whose abort or deletion no file proves, also in the leader's log")
 	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE` after decompression; each must fit in memory (default 64MiB)")
 	f.BoolVar(&o.Redact, "redact", false, "replace keys, values and header values with their sizes and SHA-256")

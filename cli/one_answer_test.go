@@ -8,13 +8,21 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 )
 
 var namedStart = regexp.MustCompile(`[Ss]tart brokers? \d+`)
 
-// requireOneAnswer compares the JSON, a merge and the report with the verdict.
+// requireOneAnswer compares the other outputs and the other verbs with the verdict.
 func requireOneAnswer(t *testing.T, args ...string) (text string) {
+	t.Helper()
+	requireVerbsAgree(t, args...)
+	return requireSameOutputs(t, args...)
+}
+
+// requireSameOutputs compares the JSON, a merge and the report with the verdict.
+func requireSameOutputs(t *testing.T, args ...string) (text string) {
 	t.Helper()
 	text = requireSameAsOneRun(t, 2, args...)
 	_, out, _ := kafsck(append([]string{"--json"}, args...)...)
@@ -87,6 +95,91 @@ func TestOutputsOfOneRunAgree(t *testing.T) {
 		t.Run(c.recording, func(t *testing.T) {
 			if text := requireOneAnswer(t, fixture.Unpack(t, c.recording)); !strings.Contains(text, c.says) {
 				t.Errorf("no %q in\n%s", c.says, text)
+			}
+		})
+	}
+}
+
+type lossLine struct {
+	Partition, Committed, Cause string
+	Copies                      []struct{ State string }
+	Groups                      []struct{ Group string }
+}
+
+// isInLog reports whether the records are in the log of a replica, or of an earlier copy.
+func (l lossLine) isInLog() bool {
+	return slices.ContainsFunc(l.Copies, func(c struct{ State string }) bool { return c.State == "live" })
+}
+
+// lossSubjects says which losses each verb has to report, and by which lines it does so for a partition.
+var lossSubjects = map[string]struct {
+	isSubject func(lossLine) bool
+	reports   func(line map[string]any) bool
+}{
+	"diff": {lossLine.isInLog, func(l map[string]any) bool { return l["type"] == "divergence" || l["ordinary"] == false }},
+	"epochs": {
+		func(l lossLine) bool { return l.isInLog() && l.Cause == "unclean-election" },
+		func(l map[string]any) bool { return l["parted"] == true || l["ordinary"] == false },
+	},
+	"check": {
+		func(l lossLine) bool { return l.isInLog() && l.Committed == "yes" },
+		func(l map[string]any) bool { return l["type"] == "finding" && l["severity"] != "note" },
+	},
+	"groups": {
+		// Damage to records that a group has read changes nothing for that group.
+		func(l lossLine) bool { return len(l.Groups) > 0 && l.Cause != "damage" },
+		func(l map[string]any) bool { return l["type"] == "group-offset" },
+	},
+}
+
+// requireVerbsAgree fails if a verb says OK about a partition in which the verdict finds a loss that is its subject. It returns
+// the number of such losses.
+func requireVerbsAgree(t *testing.T, args ...string) (checked int) {
+	t.Helper()
+	_, out, _ := kafsck(append([]string{"--json"}, args...)...)
+	losses := slices.DeleteFunc(typedLines[lossLine](t, out, "loss"), func(l lossLine) bool { return l.Committed == "no" })
+	for verb, subject := range lossSubjects {
+		code, out, _ := kafsck(append([]string{verb, "--json"}, args...)...)
+		isReported := map[any]bool{}
+		for _, l := range lines(t, out) {
+			isReported[l["partition"]] = isReported[l["partition"]] || subject.reports(l)
+		}
+		for _, l := range losses {
+			if !subject.isSubject(l) {
+				continue
+			}
+			if checked++; code&exit.Findings == 0 || !isReported[l.Partition] {
+				t.Errorf("%s %v exits with %d, and does not report %+v", verb, args, code, l)
+			}
+		}
+	}
+	return checked
+}
+
+func TestOutputsAgreeOnTwoMoments(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ recording, before, after string }{
+		{"unclean-election", "stage-b", "stage-c"},
+		{"unclean-election", "stage-b/broker-1", "stage-c/broker-1"},
+		{"unclean-election", "stage-b/broker-1/unclean-demo-0", "stage-c/broker-1/unclean-demo-0"},
+		{"unclean-three-replicas", "stage-a", "stage-c"},
+		{"zk-unclean-election", "stage-b", "stage-c"},
+		{"divergence", "stage-b", "stage-c"},
+		{"resent-tail", "incident", "healed"},
+		{"recovery-power-loss", "power", "power-restarted"},
+		{"busy", "incident", "healed"},
+		{"busy", "incident/broker-1", "healed/broker-1"},
+		{"zookeeper-busy", "incident", "healed"},
+	} {
+		if strings.HasSuffix(c.recording, "busy") && !fixture.Exhaustive() {
+			continue
+		}
+		t.Run(c.recording+"/"+c.before, func(t *testing.T) {
+			root := fixture.Unpack(t, c.recording)
+			args := []string{filepath.Join(root, c.before), filepath.Join(root, c.after)}
+			requireSameOutputs(t, args...)
+			if requireVerbsAgree(t, args...) == 0 {
+				t.Error("the verdict finds no loss")
 			}
 		})
 	}

@@ -165,6 +165,9 @@ func (s *session) openIncident(ctx context.Context, opt incident.Options) error 
 // readCluster reads the cluster's state, checks the brokers that flags name against it, and counts the inputs.
 func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	s.inc, s.opt = incident.Open(s.c, opt), opt
+	if err := s.checkOrder(); err != nil {
+		return err
+	}
 	s.c.Errors = slices.DeleteFunc(s.c.Errors, s.inc.IsNewDisk)
 	s.inc.VerifyAcks(ctx)
 	if opt.Leadership == nil { // a prediction may assume a leader that is not among the inputs

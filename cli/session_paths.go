@@ -33,6 +33,7 @@ func (s *session) newPaths(opt *incident.Options) *page.Paths {
 		Accepts: r.Accepts, Bundles: input.BundledBrokers(s.c), Unsure: table.Unsure(s.run.IsRecovered()),
 		IsDenied:        slices.ContainsFunc(s.errors(), isDenied),
 		Online:          runbook.Online{Address: r.Bootstrap},
+		Moments:         moments(s.c, r.Paths),
 		NowMs:           presentMs(s.c),
 		ByPartition:     len(s.in.Topics) > 0,
 		LostFound:       runbook.LostFound{Find: input.LostFound(s.c, s.inc.Clusters), ShowsAll: r.Full || s.app.JSON},
@@ -68,4 +69,31 @@ func (s *session) unfilteredCommand() string {
 		return ""
 	}
 	return s.req.Unfiltered().Command("")
+}
+
+// moments returns page.Paths.Moments.
+func moments(c *logdir.Case, paths []string) (m page.Moments) {
+	var earlier, later, earlierDirs []string
+	for _, d := range c.LogDirs() {
+		switch {
+		case d.Broker.IsEarlier:
+			earlier, earlierDirs = lists.AppendNew(earlier, d.Input), append(earlierDirs, d.Path)
+		case slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.Later == d.Broker }):
+			later = lists.AppendNew(later, d.Input)
+		}
+	}
+	if len(earlier) == 0 {
+		return m
+	}
+	if lists.ContainsAny(earlier, later) {
+		return page.Moments{Earlier: earlierDirs}
+	}
+	if len(paths) > 0 && slices.Contains(later, paths[0]) {
+		m.Earlier = earlier
+	}
+	nodes := lists.Without(c.Brokers, func(b *logdir.Broker) bool { return b.IsEarlier })
+	if len(nodes) == 1 && nodes[0].IDKnown && len(later) == 1 {
+		m.OnlyLater = later[0]
+	}
+	return m
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"kafsck/cli/input"
 	"kafsck/incident"
+	"kafsck/incident/current"
 	"kafsck/internal/exit"
 	"kafsck/internal/lists"
 	"kafsck/internal/visible"
@@ -38,15 +40,18 @@ func (s *session) selectPartitions(opt *incident.Options) (unmatched []logdir.Pa
 	// The run reads the metadata again, so they are read here only if the directories leave a question open.
 	metadata := sync.OnceValue(func() *incident.Incident { return incident.Open(s.c, incident.Options{Dead: opt.Dead, Gone: opt.Gone}) })
 	isOpen := len(names) == 0 || len(unmatched) > 0 || slices.ContainsFunc(leaders, isUnknown)
-	if isOpen && len(opt.Dead)+len(opt.Gone) > 0 {
-		destroyed := input.OnDeadDisks(metadata())
-		all += len(destroyed)
-		for _, p := range destroyed {
+	if isOpen && (len(opt.Dead)+len(opt.Gone) > 0 || in.NeedsNoDirectory) {
+		withoutDirectory := input.OnDeadDisks(metadata())
+		if in.NeedsNoDirectory {
+			withoutDirectory = input.MetadataPartitions(metadata())
+		}
+		all += len(withoutDirectory)
+		for _, p := range withoutDirectory {
 			if in.Selects(p.Topic, p.Number) {
 				names[fmt.Sprintf("%s-%d", p.Topic, p.Number)] = true
 			}
 		}
-		unmatched = in.Unmatched(s.c, destroyed...)
+		unmatched = in.Unmatched(s.c, withoutDirectory...)
 	}
 	if all == 0 && !s.answersWithoutPartitions(opt) {
 		s.explainErrors()
@@ -79,15 +84,33 @@ func (s *session) selectPartitions(opt *incident.Options) (unmatched []logdir.Pa
 	return unmatched, nil
 }
 
-// deletedSelections returns an error for each topic that --topic selects, and that is gone with all its directories.
+// checkOrder refuses two copies of a broker whose order is unknown, because that decides what is lost. A listing needs no order.
+func (s *session) checkOrder() error {
+	e, found := lists.Find(s.inc.Errors, func(e logdir.PathError) bool { return errors.Is(e.Err, current.ErrUndecided) })
+	if !found || s.req.Verb == "ls" {
+		return nil
+	}
+	return e.Err
+}
+
+// deletedSelections returns an error for each value of --topic and --partition that selects a topic which is gone with all
+// its directories.
 func deletedSelections(in *input.Options, metadata *incident.Incident) (list []logdir.PathError) {
 	for _, t := range metadata.VanishedTopics() {
-		flag := "--topic " + t.Name
-		isListed := slices.ContainsFunc(list, func(e logdir.PathError) bool { return e.Path == flag })
-		isCreatedAgain := closing.HasTopic(metadata.Clusters, t.Name)
-		isSelected := len(in.Topics) > 0 && in.Topics.Match(t.Name)
-		if isSelected && !isListed && !isCreatedAgain {
-			list = append(list, logdir.PathError{Path: flag, Err: fmt.Errorf("it was deleted at %s, and these inputs have none of its records", words.Time(t.DeletedMs))})
+		if closing.HasTopic(metadata.Clusters, t.Name) { // it was created again
+			continue
+		}
+		add := func(flag, subject string) {
+			if !slices.ContainsFunc(list, func(e logdir.PathError) bool { return e.Path == flag }) {
+				list = append(list, logdir.PathError{Path: flag, Err: fmt.Errorf("%s was deleted at %s, and these inputs have none of its records", subject, words.Time(t.DeletedMs))})
+			}
+		}
+		if len(in.Topics) > 0 && in.Topics.Match(t.Name) {
+			add("--topic "+t.Name, "it")
+			continue
+		}
+		for _, pattern := range in.Partitions.Naming(t.Name) {
+			add("--partition "+pattern, "topic "+t.Name)
 		}
 	}
 	return list

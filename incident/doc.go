@@ -23,6 +23,7 @@
 //	txns         hanging transactions and missing markers
 //	missed       replicas that never got a tombstone or a marker
 //	loss         the records that the leader lacks
+//	change       what has happened between two copies of a broker
 //	commitment   whether records were committed
 //	guarantee    the doubts that Kafka's settings rule out
 //	crash        whether all in-sync replicas crashed

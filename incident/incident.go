@@ -144,3 +144,9 @@ func (inc *Incident) Logs(ctx context.Context, match func(topic string, partitio
 
 // ExpectStarts makes Partitions predict which records these starts remove. That requires comparing the copies.
 func (inc *Incident) ExpectStarts(s *model.Starts) { inc.opt.Starts, inc.opt.Compare = s, true }
+
+// ExpectChanges makes Partitions compare the copies if some broker is among the inputs from two moments.
+func (inc *Incident) ExpectChanges() {
+	hasEarlier := func(cl *model.Cluster) bool { return len(cl.Earlier) > 0 }
+	inc.opt.Compare = inc.opt.Compare || slices.ContainsFunc(inc.Clusters, hasEarlier)
+}

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/format/bundle"
 	"kafsck/incident/asked"
+	"kafsck/incident/change"
 	"kafsck/incident/compare"
 	"kafsck/incident/crash"
 	"kafsck/incident/inspect"
@@ -111,7 +112,8 @@ func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready boo
 	known.Rest(opt.Known, p)
 	missed.Report(p)
 	inspect.CompareStarts(opt, p)
-	if opt.AmongNamed {
+	asksForChanges := opt.CountDifferences && !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Moment() == "" })
+	if opt.AmongNamed || asksForChanges {
 		compare.WithoutAbsentLeader(p)
 	}
 	if opt.CountDifferences {
@@ -142,7 +144,8 @@ func (inc *Incident) compareCopies(ctx context.Context, p *model.Partition, loss
 		return
 	}
 	// In a hot copy, the search for losses also finds ranges that are undetermined.
-	if opt.DivergencesOnly && !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Hot() || c.End != model.EndFinal }) {
+	needsLosses := func(c *model.Copy) bool { return c.Hot() || c.End != model.EndFinal || c.Moment() != "" }
+	if opt.DivergencesOnly && !slices.ContainsFunc(p.Copies, needsLosses) {
 		return
 	}
 	if succeeded(p, crash.UnderShortest(p, losses.Find)) {
@@ -153,6 +156,7 @@ func (inc *Incident) compareCopies(ctx context.Context, p *model.Partition, loss
 			known.Losses(opt.Known, p)
 		}
 	}
+	succeeded(p, change.Find(opt, p, losses))
 	if opt.Files && len(p.Losses) == 0 && lacksLeader(p) {
 		succeeded(p, inc.reportTruncated(p, losses))
 	}

@@ -134,6 +134,7 @@ func (d *discovery) assignBrokers() {
 	all := make([]member, 0, len(d.dirs))
 	for _, fd := range d.dirs {
 		fd.sort()
+		fd.Input = fd.in.given
 		all = append(all, member{fd, d.identify(fd)})
 	}
 	identifyByNames(all)

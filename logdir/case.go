@@ -171,6 +171,8 @@ type Broker struct {
 	Dirs      []*LogDir
 	// IsEarlier marks directories that the broker no longer uses, or an older copy. incident.Open decides that.
 	IsEarlier bool
+	// Later is the copy of the same node that has replaced an earlier one.
+	Later *Broker `cbor:"-"`
 }
 
 // String is the id, else the name.
@@ -200,6 +202,8 @@ type LogDir struct {
 	// HostPath is the absolute path on this machine, "" if the tree is not on disk. It leads
 	// through the archive if the directory is Archived.
 	HostPath string
+	// Input is the PATH, as it was given, in which the directory was found.
+	Input string `cbor:"-"`
 	// Collected is set if the directory is described by a bundle.
 	Collected *bundle.Listing
 	// IsListed is set by a caller that has found the directory in its broker's log.dirs.
@@ -253,6 +257,14 @@ type LogDir struct {
 
 // HasMeta reports whether the directory has a meta.properties that Kafka can parse.
 func (d *LogDir) HasMeta() bool { return d.Meta != nil && d.Meta.Malformed == nil }
+
+// DirectoryID returns the directory.id of meta.properties, or "".
+func (d *LogDir) DirectoryID() string {
+	if !d.HasMeta() {
+		return ""
+	}
+	return d.Meta.DirectoryID
+}
 
 // AllFiles yields the entries of the directory itself in name order, known and unknown, without the
 // partitions. Directories among them have Mode.IsDir.

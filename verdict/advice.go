@@ -72,6 +72,9 @@ func Advise(p *model.Partition) Advice {
 		for _, c := range l.Copies {
 			switch c.State {
 			case replica.Live:
+				if model.EarlierCopy(p, c) != nil { // no start changes it
+					continue
+				}
 				may, will := truncates(p, c.Broker, l)
 				if may {
 					a.KeepStopped, a.Leaders, a.Guess = Union(a.KeepStopped, c.Broker), Union(a.Leaders, *p.Ruling.Leader), p.Ruling.Guess

@@ -78,7 +78,7 @@ type Seen struct {
 	Absent []int32
 	// WithoutMetadata is set if nothing says which replicas a partition has. Lagging is set if a follower is behind.
 	WithoutMetadata, Lagging bool
-	// Unclean counts the partitions that had an unclean election that --known does not list, and whose leader's log is missing.
+	// Unclean counts the partitions that had an unclean election that --known does not list, and of which only the leader's missing log can show the result.
 	Unclean int
 	// ElectedUncleanly are the brokers that those elections chose.
 	ElectedUncleanly []int32
@@ -124,7 +124,7 @@ func (s *Seen) add(p *model.Partition) {
 		s.Unjudged++
 	}
 	unclean := lists.Filter(p.Changes, func(c kraft.Change) bool { return c.Unclean && !slices.Contains(p.Known.Elections, c.LeaderEpoch) })
-	if !p.Ruling.Judged && len(unclean) > 0 {
+	if !p.Ruling.Judged && len(unclean) > 0 && !model.AnyCounts(p.Losses) {
 		s.Unclean++
 		for _, c := range unclean {
 			s.ElectedUncleanly = sortedIDs(s.ElectedUncleanly, c.Leader)

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/diff"
@@ -8,6 +9,7 @@ import (
 	"kafsck/incident/commitment"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 )
 
@@ -72,7 +74,7 @@ func (q Question) Of(p *model.Partition) Partition {
 		return v
 	}
 	isFault := func(d model.Divergence) bool {
-		return Matters(&d) && !shortenedByCrash(p, &d) && !isHarmless(p, &d)
+		return Matters(&d) && !shortenedByCrash(p, &d) && !isHandoverTail(p, &d)
 	}
 	if slices.ContainsFunc(p.Divergences, isFault) {
 		v.Status |= Problem
@@ -99,7 +101,7 @@ func LossClass(p *model.Partition, l *model.Loss) Class {
 		return AtRisk
 	case len(l.MendedBy) > 0:
 		return Repairable
-	case l.Committed != commitment.Unknown && !l.RestsOnGuess:
+	case l.Committed != commitment.Unknown && !l.RestsOnGuess && l.DroppedBy == nil:
 		return Lost
 	}
 	return MaybeLost
@@ -127,6 +129,26 @@ func Parts(p *model.Partition) []Part {
 			part.Totals = Total(p.Topic, part.Losses)
 			parts = append(parts, part)
 		}
+	}
+	return parts
+}
+
+// ByElection splits a part by the election, or else the cause, that has taken its records. Events are made of these.
+func (part Part) ByElection(p *model.Partition) (parts []Part) {
+	type origin struct {
+		cause    string
+		election model.Election
+	}
+	var groups lists.Groups[origin, model.Loss]
+	for _, l := range part.Losses {
+		groups.Add(origin{l.Cause, *cmp.Or(l.Election, &model.Election{})}, l)
+	}
+	for _, losses := range groups.All {
+		x := Part{Losses: losses, Totals: Total(p.Topic, losses)}
+		for l := range lists.Pointers(losses) {
+			x.Class = max(x.Class, LossClass(p, l))
+		}
+		parts = append(parts, x)
 	}
 	return parts
 }
@@ -161,15 +183,12 @@ func EligibleElsewhere(p *model.Partition) []int32 {
 }
 
 // Matters reports whether a divergence needs attention. It does not if it is explained by follower
-// lag, by compaction at different times, or by disks that were copied one after the other.
+// lag, by compaction at different times, or by disks that were copied one after the other. An earlier copy is no
+// replica: Partition.Changed says what has happened since.
 func Matters(d *model.Divergence) bool {
 	isLag := d.Kind == diff.Behind && d.Fork == nil
-	return !isLag && d.Kind != diff.Compaction && !d.CopiedLater
-}
-
-// isHarmless reports whether a divergence is no problem by itself. Of an earlier copy, only lost records matter.
-func isHarmless(p *model.Partition, d *model.Divergence) bool {
-	return isHandoverTail(p, d) || d.B.IsEarlier
+	isOfOtherMoment := d.CopiedLater || d.B.IsEarlier
+	return !isLag && d.Kind != diff.Compaction && !isOfOtherMoment
 }
 
 // Diverges reports whether any divergence of a partition matters.
@@ -187,7 +206,7 @@ func Differences(p *model.Partition) []*model.Divergence {
 		if isPredicted && d.Kind != diff.RecordLoss && d.Kind != diff.LogStart { // no election brings back a key that is missing within a log
 			continue
 		}
-		if isHarmless(p, d) {
+		if isHandoverTail(p, d) {
 			continue
 		}
 		overlaps := func(l model.Loss) bool {

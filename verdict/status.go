@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/incident/change"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
+	"kafsck/internal/lists"
 )
 
 // StatusOf combines the two bits of a Status.
@@ -40,7 +42,7 @@ func Differ(p *model.Partition) bool {
 
 // DiffStatus is the status of a partition in kafsck diff. Replicas that a crash has left uneven differ too.
 func DiffStatus(p *model.Partition) Status {
-	return StatusOf(Differ(p), Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
+	return StatusOf(Differ(p) || !p.Changed.IsOrdinary(), Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
 }
 
 // PairingStatus is Incomplete if a log is assumed to be a copy of others, but has no batch in common with any.
@@ -49,6 +51,18 @@ func PairingStatus(p *model.Partition) Status {
 		return 0
 	}
 	return StatusOf(false, !eachHasPartner(p.Directories(), (*model.Copy).IsRelatedTo))
+}
+
+// Truncation returns the records that may have been committed, and that a broker has truncated between two copies, as one change.
+func Truncation(p *model.Partition) (c model.Change, found bool) {
+	if p.Changed.IsOrdinary() {
+		return c, false
+	}
+	row := model.ChangeRow{Changes: lists.Filter(p.Changed.Changes, func(c model.Change) bool { return !c.IsOrdinary && c.Kind.Truncates() })}
+	if len(row.Changes) == 0 {
+		return c, false
+	}
+	return change.Worst(&row), true
 }
 
 // EpochsStatus is Problem for a wrong epoch file, a batch that is damaged or has an unconfirmed epoch, or diverged replicas.

@@ -28,8 +28,7 @@ import (
 	"kafsck/verdict/keep"
 )
 
-// applyAgainst treats the broker whose directory --against names as the leader of every partition
-// in that directory.
+// applyAgainst takes what --against names for the later copy. Where that has one replica of a partition, its broker is the leader.
 func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
 	o := x.o
 	host, err := archive.RealPath(o.Against)
@@ -37,22 +36,28 @@ func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
 		return fmt.Errorf("--against %s: %w", o.Against, segment.PlainCause(err))
 	}
 	x.against = host
-	leaders := map[string]int32{}
+	opt.NamedOrder = func(d *logdir.LogDir) int { return model.BoolToInt(slices.ContainsFunc(d.Partitions, x.isAgainst)) }
+	holders := map[string][]*logdir.Broker{}
 	for p := range c.AllPartitions() {
-		if p.State != logdir.Live || !x.isAgainst(p) || !o.Input.Selects(p.Topic, p.Partition) {
-			continue
+		if p.State == logdir.Live && x.isAgainst(p) && o.Input.Selects(p.Topic, p.Partition) {
+			holders[p.Name()] = lists.AppendNew(holders[p.Name()], p.LogDir.Broker)
 		}
-		b := p.LogDir.Broker
-		switch id, reporting := opt.Leaders[p.Name()]; {
+	}
+	if len(holders) == 0 {
+		return exit.Usagef("--against %s: it has none of the selected partitions", o.Against)
+	}
+	leaders := map[string]int32{}
+	for _, name := range lists.SortedKeys(holders) {
+		b := holders[name][0]
+		switch id, isNamed := opt.Leaders[name]; {
+		case len(holders[name]) > 1:
+			continue
 		case !b.IDKnown:
 			return exit.Usagef("--against %s: it has no meta.properties, so its broker is unknown", o.Against).Hint("name the broker: --broker ID=%s", o.Against)
-		case reporting && id != b.ID:
-			return exit.Usagef("--leader %s=%d conflicts with --against, which is the directory of broker %d", p.Name(), id, b.ID)
+		case isNamed && id != b.ID:
+			return exit.Usagef("--leader %s=%d conflicts with --against, which is the directory of broker %d", name, id, b.ID)
 		}
-		leaders[p.Name()] = b.ID
-	}
-	if len(leaders) == 0 {
-		return exit.Usagef("--against %s: it has none of the selected partitions", o.Against)
+		leaders[name] = b.ID
 	}
 	maps.Copy(leaders, opt.Leaders)
 	opt.Leaders = leaders
@@ -83,6 +88,10 @@ func (x *Exporter) leaderLog(p *model.Partition) (c *model.Copy, why string) {
 	if c := p.StandIn(); c != nil && (hasLost || !slices.ContainsFunc(p.Candidates, verdict.Loses)) {
 		return c, "the most recent log, since there is no leader"
 	}
+	if l, found := lists.Find(p.Losses, func(l model.Loss) bool { return l.DroppedBy != nil }); found {
+		c, _ := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker == *l.DroppedBy })
+		return c, "the copy from after, since the leader's log is not among the inputs"
+	}
 	ruling := &p.Ruling
 	if !ruling.Judged || ruling.Leader == nil {
 		return nil, "cannot determine what is lost; " + cmp.Or(ruling.Reason, ruling.Why)
@@ -90,7 +99,8 @@ func (x *Exporter) leaderLog(p *model.Partition) (c *model.Copy, why string) {
 	for _, c := range p.Live() {
 		if c.Broker == *ruling.Leader {
 			for _, other := range p.Copies {
-				if other.Log != nil && other != c && other.State == replica.Live && x.isAgainst(other.Log.Partition) {
+				isSecondCopy := other != c && other.Broker == c.Broker && other.State == replica.Live
+				if isSecondCopy && other.Log != nil && x.isAgainst(other.Log.Partition) {
 					return nil, fmt.Sprintf("%s and %s both belong to broker %s; leave the older one out", c.Dir, other.Dir, c.Broker.Name)
 				}
 			}

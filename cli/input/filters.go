@@ -90,6 +90,18 @@ func (f Patterns) accepts(m Matcher) bool {
 
 func (f Patterns) Match(name string) bool { return f.accepts(MatchName(name)) }
 
+// Naming returns those values of --partition that name a topic before the partition's number.
+func (f Patterns) Naming(topic string) (patterns []string) {
+	for _, value := range f {
+		for _, pattern := range parse.List(value) {
+			if dash := strings.LastIndexByte(pattern, '-'); dash > 0 && MatchName(topic)(pattern[:dash]) {
+				patterns = append(patterns, pattern)
+			}
+		}
+	}
+	return patterns
+}
+
 // Unmatched returns an error for each pattern of a flag that matches none of the candidates. It suggests a similar one
 // of the names.
 func (f Patterns) Unmatched(flag string, candidates []Matcher, names ...string) (errs []logdir.PathError) {
@@ -165,6 +177,8 @@ type Options struct {
 	Manifest   string
 	// ListsAll makes a discovery list the files of the other partitions too.
 	ListsAll bool
+	// NeedsNoDirectory lets the filters select partitions that only the cluster metadata have.
+	NeedsNoDirectory bool
 	// ReadsEnds makes it add the indexes of named segments.
 	ReadsEnds bool
 

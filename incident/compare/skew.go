@@ -95,7 +95,7 @@ func AddUndetermined(p *model.Partition, c *model.Copy, from, to int64, why stri
 // CopiedLater reports whether the records [from, to) that holder has beyond the end of a log may
 // have reached that log after it was copied.
 func CopiedLater(p *model.Partition, log, holder *model.Copy, from, to int64) (bool, error) {
-	isEarlier := holder.State == replica.Prestart && holder.Broker == log.Broker
+	isEarlier := (holder.State == replica.Prestart || holder.IsEarlier) && holder.Broker == log.Broker
 	if from < log.Log.LogEndOffset || isEarlier {
 		return false, nil
 	}

@@ -3,6 +3,7 @@ package current
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 
 	"kafsck/incident/model"
@@ -86,6 +87,10 @@ func (e *evidence) compareCopies(a, b *logdir.LogDir) decision {
 		// After a repair, or a power cut, the backup has the longer logs.
 		func() decision { return by(a, b, hasPlainName, "that has the name of a backup") },
 		func() decision { return e.byMetadata(a, b) },
+		func() decision { return byMomentInName(a, b) },
+		func() decision { return e.byFileTimes(a, b) },
+		// The ends of the logs come last, because a truncation makes the later copy look like the earlier one.
+		func() decision { return e.byNamedOrder(a, b) },
 		func() decision { return e.byLogs(a, b) },
 	} {
 		if x := rule(); x.earlier != nil {
@@ -118,11 +123,45 @@ func (e *evidence) hasEndedBefore(old, next *logdir.LogDir) bool {
 }
 
 func (e *evidence) byMetadata(a, b *logdir.LogDir) decision {
-	first, second := e.metadataOf(a), e.metadataOf(b)
+	first, second := e.metadataBeside(a), e.metadataBeside(b)
 	if first == nil || second == nil {
 		return decision{}
 	}
 	return ordered(a, b, cmp.Compare(first.EndTimeMs, second.EndTimeMs), "its metadata log ends earlier")
+}
+
+var (
+	beforeName = lazy.Regexp(`(?i)(\b|_)before(\b|_)`)
+	afterName  = lazy.Regexp(`(?i)(\b|_)after(\b|_)`)
+)
+
+// byMomentInName decides if one path has "before" where the other has "after".
+func byMomentInName(a, b *logdir.LogDir) decision {
+	count := func(name *regexp.Regexp, d *logdir.LogDir) int {
+		return len(name.FindAllStringIndex(d.Input+"/"+d.Path, -1))
+	}
+	order := cmp.Compare(count(afterName(), a), count(afterName(), b))
+	if order != cmp.Compare(count(beforeName(), b), count(beforeName(), a)) {
+		return decision{}
+	}
+	return ordered(a, b, order, "its name says so")
+}
+
+// byFileTimes compares the times of the last checkpoints, which a running broker writes every few seconds.
+func (e *evidence) byFileTimes(a, b *logdir.LogDir) decision {
+	newest := e.newestBatches(a, b)
+	first, second := lastCheckpoint(a, newest[0]), lastCheckpoint(b, newest[1])
+	if first.IsZero() || second.IsZero() || first.Sub(second).Abs() <= timeSlack {
+		return decision{}
+	}
+	return ordered(a, b, first.Compare(second), "its checkpoints were written earlier")
+}
+
+func (e *evidence) byNamedOrder(a, b *logdir.LogDir) decision {
+	if e.namedOrder == nil {
+		return decision{}
+	}
+	return ordered(a, b, cmp.Compare(e.namedOrder(a), e.namedOrder(b)), "only the command line says so")
 }
 
 // byLogs decides if the logs of both directories agree on it.

@@ -2,6 +2,8 @@
 package current
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +12,7 @@ import (
 	"kafsck/format/serverprops"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 )
@@ -24,11 +27,32 @@ func Decide(inc *model.Inputs) {
 			byNode.Add(b.ClusterID+"/"+b.String(), d)
 		}
 	}
-	e := &evidence{Case: c, metadata: map[*logdir.LogDir]*kraft.Log{}, ends: map[*logdir.Partition]logEnd{}}
+	e := &evidence{Case: c, namedOrder: inc.Options.NamedOrder, metadata: map[*logdir.LogDir]*kraft.Log{}, ends: map[*logdir.Partition]logEnd{}}
 	for _, dirs := range byNode.All {
-		if len(dirs) > 1 {
-			e.decide(inc, lists.Without(dirs, func(d *logdir.LogDir) bool { return d.Bare }))
-		}
+		e.decide(inc, lists.Without(dirs, isBare))
+		e.decideBare(dirs, e.byNamedOrder)
+	}
+	// Two logs without a broker are usually two replicas, so their order on the command line means nothing.
+	e.decideBare(lists.Without(c.LogDirs(), func(d *logdir.LogDir) bool { return d.Broker.IDKnown }), nil)
+}
+
+func isBare(d *logdir.LogDir) bool { return d.Bare }
+
+// decideBare orders two copies that have only partition directories, if the user has said which is which. orElse may be nil.
+func (e *evidence) decideBare(dirs []*logdir.LogDir, orElse func(a, b *logdir.LogDir) decision) {
+	if len(dirs) != 2 || len(lists.Filter(dirs, isBare)) != 2 {
+		return
+	}
+	a, b := dirs[0], dirs[1]
+	if a.Broker == b.Broker || !overlap(a, b) {
+		return
+	}
+	x := byMomentInName(a, b)
+	if x.earlier == nil && orElse != nil {
+		x = orElse(a, b)
+	}
+	if x.earlier != nil {
+		setApart(e.Case, lists.Without(dirs, func(d *logdir.LogDir) bool { return d == x.earlier }), []*logdir.LogDir{x.earlier}, x.why)
 	}
 }
 
@@ -69,7 +93,7 @@ func (e *evidence) decide(inc *model.Inputs, dirs []*logdir.LogDir) {
 	}
 	for _, pair := range undecided {
 		if !isEarlier(pair[0]) && !isEarlier(pair[1]) {
-			inc.AddError(pair[1].Path, errUndecided(pair[0]))
+			inc.AddError(pair[1].Path, errUndecided(pair[0], pair[1]))
 		}
 	}
 	if len(earlier) == 0 {
@@ -85,14 +109,23 @@ func (e *evidence) decide(inc *model.Inputs, dirs []*logdir.LogDir) {
 	setApart(inc.Case, lists.Without(dirs, isEarlier), earlier, why)
 }
 
-func errUndecided(other *logdir.LogDir) error {
-	return fmt.Errorf("nothing shows whether broker %s uses this directory or %q. Look up its log.dirs, and add .old to the name of the one that it does not use",
-		other.Broker, other.Path)
+// ErrUndecided is wrapped by the error for two copies of a broker whose order the files do not show.
+var ErrUndecided = errors.New("nothing shows which is the earlier copy")
+
+func errUndecided(a, b *logdir.LogDir) error {
+	paths := []string{a.Input, b.Input}
+	if a.Input == b.Input {
+		paths = []string{cmp.Or(a.HostPath, a.Path), cmp.Or(b.HostPath, b.Path)}
+	}
+	return fmt.Errorf("%w of broker %s, %q or %q. Put copies into folders named before and after, or add .old to the name of the one "+
+		"that the broker does not use. To see what has changed, name the earlier one first: %s",
+		ErrUndecided, a.Broker, a.Path, b.Path, visible.Command(append([]string{"kafsck", "diff"}, paths...)...))
 }
 
-// overlap reports whether two directories have a log in common, so that no broker can start with both.
+// overlap reports whether two directories are copies of one disk or have a log in common, so that no broker can start with both.
 func overlap(a, b *logdir.LogDir) bool {
-	return (a.Metadata != nil && b.Metadata != nil) || len(commonLogs(a, b)) > 0
+	isSameDisk := a.Broker != b.Broker && a.DirectoryID() != "" && a.DirectoryID() == b.DirectoryID()
+	return isSameDisk || (a.Metadata != nil && b.Metadata != nil) || len(commonLogs(a, b)) > 0
 }
 
 func commonLogs(a, b *logdir.LogDir) (pairs [][2]*logdir.Partition) {
@@ -137,6 +170,7 @@ func setApart(c *logdir.Case, current, earlier []*logdir.LogDir, why string) {
 			b = new(*owner)
 			b.Dirs = nil
 			b.IsEarlier = true
+			b.Later = home
 			byOwner[owner] = b
 			copies = append(copies, b)
 		}
@@ -154,7 +188,8 @@ func setApart(c *logdir.Case, current, earlier []*logdir.LogDir, why string) {
 	c.Notes = lists.Without(c.Notes, func(n logdir.Note) bool {
 		return n.Kind == logdir.NoteDuplicate && lists.ContainsAny(n.Paths, pathsOf(earlier))
 	})
-	text := fmt.Sprintf("broker %s uses %s, and %s %s: %s", home, quoted(current), quoted(earlier), words.Plural(len(earlier), "is an earlier copy", "are earlier copies"), why)
+	user := words.If(home.IDKnown, "broker "+home.String(), "the broker")
+	text := fmt.Sprintf("%s uses %s (after), and %s %s (before): %s", user, quoted(current), quoted(earlier), words.Plural(len(earlier), "is an earlier copy", "are earlier copies"), why)
 	c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteDuplicate, Paths: paths, Text: text})
 }
 

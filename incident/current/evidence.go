@@ -2,6 +2,7 @@ package current
 
 import (
 	"context"
+	"path"
 	"slices"
 	"time"
 
@@ -13,13 +14,15 @@ import (
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/replica/copywindow"
 )
 
 // evidence reads on demand. It ignores failed reads, which the run reports when it reads those files itself.
 type evidence struct {
 	*logdir.Case
-	metadata map[*logdir.LogDir]*kraft.Log
-	ends     map[*logdir.Partition]logEnd
+	namedOrder func(*logdir.LogDir) int
+	metadata   map[*logdir.LogDir]*kraft.Log
+	ends       map[*logdir.Partition]logEnd
 }
 
 // metadataOf returns nil unless the directory has metadata.
@@ -30,6 +33,37 @@ func (e *evidence) metadataOf(d *logdir.LogDir) *kraft.Log {
 		e.metadata[d] = log
 	}
 	return log
+}
+
+// metadataBeside returns the metadata in a directory, or on another disk that was copied with it. It may return nil.
+func (e *evidence) metadataBeside(d *logdir.LogDir) *kraft.Log {
+	withLog, found := lists.Find(d.Broker.Dirs, func(other *logdir.LogDir) bool {
+		return other.Metadata != nil && path.Dir(other.Path) == path.Dir(d.Path)
+	})
+	if d.Metadata != nil || !found {
+		return e.metadataOf(d)
+	}
+	return e.metadataOf(withLog)
+}
+
+// timeSlack allows for archives that round the times of files.
+const timeSlack = 2 * time.Second
+
+// lastCheckpoint returns when the high watermarks were written, or the zero time if copying may have changed that. A file that is
+// older than the newest batch shows that it has not.
+func lastCheckpoint(d *logdir.LogDir, newestBatchMs int64) time.Time {
+	if d.HighWatermarks == nil {
+		return time.Time{}
+	}
+	times := copywindow.JudgeFileTimes(copywindow.Node{Broker: d.Broker}, time.Now())
+	for _, p := range d.Partitions {
+		for f := range p.Listed().AllFiles() {
+			if written := times.Of(f); !written.IsZero() && written.Add(timeSlack).UnixMilli() < newestBatchMs {
+				return times.Of(d.HighWatermarks.File)
+			}
+		}
+	}
+	return time.Time{}
 }
 
 // registration returns the newest state of a broker in any copy of the metadata. Copies from before a new formatting have

@@ -11,7 +11,6 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
-	"kafsck/replica"
 )
 
 // ReportComparison turns divergences and losses into findings. It omits those that an existing finding
@@ -168,6 +167,7 @@ func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Sev
 func reportCommittedLoss(p *model.Partition) {
 	leader := p.Ruling.LeaderCopy
 	if !leader.Readable() {
+		reportDropped(p)
 		return
 	}
 	code := finding.AckedRecordsOnlyOn
@@ -219,10 +219,21 @@ func reportCommittedLoss(p *model.Partition) {
 	f.Count = n
 }
 
+// reportDropped reports committed records that only an earlier copy has, where the leader's log is not among the inputs.
+func reportDropped(p *model.Partition) {
+	list := lists.Filter(p.Losses, func(l model.Loss) bool { return l.DroppedBy != nil && l.Committed == commitment.Yes })
+	if len(list) == 0 {
+		return
+	}
+	from, to := *list[0].From, *lists.Last(list).To
+	summary := fmt.Sprintf("%s had committed records before that it lacks after: %s", list[0].DroppedBy.Label(), words.Offsets(from, to))
+	addRangeFinding(p, finding.AckedRecordsOnlyOn, finding.Loss, copyOf(p, &list[0]), from, to, summary).Count = len(list)
+}
+
 // onlyDuplicateHolds reports whether only a second live directory of the same broker holds what is lost.
 func onlyDuplicateHolds(p *model.Partition, leader *model.Copy, l *model.Loss) bool {
 	return !slices.ContainsFunc(l.HeldBy, func(b model.BrokerRef) bool { return b != leader.Broker }) &&
-		slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Extra && c.State == replica.Live && c.Broker == leader.Broker })
+		slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Extra && !c.IsEarlier && c.Broker == leader.Broker })
 }
 
 // notePendingSwap adds evidence to the finding about an interrupted swap: which other replicas have the records that
@@ -279,7 +290,8 @@ func describeBrokers(refs []model.BrokerRef) string {
 // beyondLeaderEnd reports whether a loss lies past the leader's log end; see reportLeaderBehind.
 func beyondLeaderEnd(p *model.Partition, l *model.Loss) bool {
 	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool {
-		return d.Kind == diff.LeaderBehind && d.Ruled && l.Overlaps(d.From, d.To)
+		isOfFollower := d.Ruled && !d.B.IsEarlier
+		return d.Kind == diff.LeaderBehind && isOfFollower && l.Overlaps(d.From, d.To)
 	})
 }
 

@@ -42,8 +42,11 @@ func (j *Finder) Find() error {
 func (j *Finder) find() error {
 	p := j.p
 	isOutOfService := p.Ruling.Removed || (p.Removal != "" && len(p.Live()) == 0 && p.Ruling.Outline == nil)
-	if isOutOfService || p.Metadata.Foreign || !p.Ruling.Judged {
+	if isOutOfService || p.Metadata.Foreign {
 		return nil
+	}
+	if !p.Ruling.Judged {
+		return j.findDroppedSince()
 	}
 	defer nameAbsentHolders(p)
 	defer model.NameSetAsideFiles(p)

@@ -13,6 +13,7 @@ import (
 	"kafsck/format/serverprops"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 
@@ -173,6 +174,11 @@ func (cl *Cluster) Broker(id int32) *logdir.Broker {
 		}
 	}
 	return nil
+}
+
+// EarlierCopiesOf returns the copies that a node has replaced.
+func (cl *Cluster) EarlierCopiesOf(b *logdir.Broker) []*logdir.Broker {
+	return lists.Filter(cl.Earlier, func(earlier *logdir.Broker) bool { return earlier.Later == b })
 }
 
 // IsAbsent reports whether a node's disks are not among the inputs, and have not been declared dead.

@@ -9,6 +9,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/check"
 	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
@@ -64,6 +65,8 @@ type Copy struct {
 	Extra bool
 	// IsEarlier is set if the copy is in a directory that its broker no longer uses, or in a backup.
 	IsEarlier bool
+	// HasEarlier is set if the inputs also have an earlier copy of its broker.
+	HasEarlier bool `cbor:",omitempty"`
 	// Requested is set for the log of a directory with logdir.Partition.Requested.
 	Requested bool
 	// HasMissed is set if the copy never got a tombstone or a transaction marker; see Partition.Missed.
@@ -213,3 +216,18 @@ func EarlierCopy(p *Partition, ref CopyRef) *Copy {
 	c, _ := lists.Find(p.Copies, func(c *Copy) bool { return c.IsEarlier && c.Ref() == ref })
 	return c
 }
+
+// Moment returns "before" or "after" if the inputs have the copy's broker from two moments, and otherwise "".
+func (c *Copy) Moment() string {
+	return words.If(c.IsEarlier, "before", words.When(c.HasEarlier, "after"))
+}
+
+// EarlierLogs returns the readable logs that the broker of a replica had before.
+func (p *Partition) EarlierLogs(after *Copy) []*Copy {
+	return lists.Filter(p.Copies, func(c *Copy) bool {
+		return c.IsEarlier && c.State == replica.Live && c.Broker == after.Broker && c.Readable()
+	})
+}
+
+// Label names a copy in a sentence, by its broker and its moment.
+func (c *Copy) Label() string { return c.Broker.Label() + words.Prefixed(" ", c.Moment()) }

@@ -123,6 +123,9 @@ func (p *Partition) Epochs() *Epochs {
 			out.Errors = append(out.Errors, failed)
 			continue
 		}
+		if c.IsEarlier { // no broker loads its files
+			e.Differences, e.Suspects, e.SuspectCount, e.Damaged = nil, nil, 0, nil
+		}
 		out.Copies = append(out.Copies, e)
 	}
 	for ch := range lists.Pointers(p.Changes) {
@@ -266,7 +269,7 @@ func inMetadata(e int32, changes []kraft.Change) *bool {
 func (e *Epochs) compareCopies(p *Partition) {
 	var live []*CopyEpochs
 	for x := range lists.Pointers(e.Copies) {
-		if x.Copy.IsCompared() {
+		if x.Copy.IsCompared() && !x.Copy.IsEarlier {
 			live = append(live, x)
 		}
 	}

@@ -55,6 +55,8 @@ type Loss struct {
 	Uncopied bool
 	// RestsOnGuess is set if the leader is a guess, and another replica that may lead instead has the records, or was not read.
 	RestsOnGuess bool `cbor:",omitempty"`
+	// DroppedBy is set if the leader's log is not among the inputs. It had the records in its earlier copy, and lacks them now.
+	DroppedBy *BrokerRef `cbor:",omitempty"`
 	// Groups lists the consumer groups that had already read some of the lost records.
 	Groups []GroupLoss
 	// GroupsUnknown says why Groups may be incomplete. It is empty if the list is complete.

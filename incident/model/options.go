@@ -21,6 +21,9 @@ import (
 type Options struct {
 	// Leaders maps a partition name, such as "t-0", to the id of its leader. It overrides the cluster state.
 	Leaders map[string]int32
+	// NamedOrder is greater for the later of two copies of a broker, as the user has named them. It counts where their files
+	// do not show the order, and may be nil.
+	NamedOrder func(*logdir.LogDir) int
 	// LeaderDirs has the logdir.Partition.Dir of the copies that lead. Unlike Leaders, it needs no broker id.
 	LeaderDirs map[string]bool
 	// Release is the Kafka release that the user named for the findings and commands of a run, or zero.
@@ -85,6 +88,8 @@ type Options struct {
 	// Files also checks the indexes, the producer snapshots and the checkpoint files. Records also decodes every
 	// record.
 	Files, Records bool
+	// Indexes compares the indexes with the logs, as Files does, but raises no findings.
+	Indexes bool
 	// NowMs is the current time for checks of timestamps; 0 skips them.
 	NowMs int64
 	// RetentionAtMs, unless 0, is an assumed start time for the stopped brokers. The run reports each log that its
@@ -126,7 +131,7 @@ type Options struct {
 	// DivergencesOnly promises that the caller will not look at losses, which may then be incomplete. Internal
 	// topics are read only if Partition.Undetermined depends on them.
 	DivergencesOnly bool
-	// CountDifferences fills in the Count of each divergence.
+	// CountDifferences fills in the Count of each divergence, and adds the ordinary changes to Partition.Changed.
 	CountDifferences bool
 	// Background keeps one core free, if there are several, so that an interactive program stays responsive.
 	Background bool

@@ -117,6 +117,8 @@ type Partition struct {
 	Divergences []Divergence
 	Losses      []Loss
 	Candidates  []Candidate
+	// Changed is nil unless one of the partition's brokers is among the inputs from two moments.
+	Changed *ChangeRow `cbor:",omitempty"`
 	// Missed lists the copies that never got a tombstone or a transaction marker. Each entry has a divergence too.
 	Missed []*Missed
 	// MinISR is the leader's min.insync.replicas, or 0 if the inputs do not show it.

@@ -54,7 +54,7 @@ func Open(inc *model.Inputs) {
 		findWindows(inc, cl)
 		for _, b := range cl.Earlier {
 			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}}
-			cl.BrokerRefs[b] = cl.BrokerRefs[cl.Broker(b.ID)]
+			cl.BrokerRefs[b] = cl.BrokerRefs[b.Later]
 		}
 		quorum.FindRefetching(inc, cl)
 		quorum.Assess(inc, cl)

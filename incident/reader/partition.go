@@ -26,6 +26,7 @@ func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 	for _, m := range slices.Concat(g.dirs, g.former, g.missing) {
 		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
 		dir := m.Dir
+		hasEarlier := len(g.Cluster.EarlierCopiesOf(m.Broker)) > 0
 		sources, err := replica.View(dir)
 		if odd := dir.OddLogs(); err == nil && len(odd) > 0 {
 			err = fmt.Errorf("part of the log cannot be read: %s: %w", odd[0].Name, odd[0].Err)
@@ -38,12 +39,12 @@ func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 			sources = slices.DeleteFunc(sources, func(s replica.Source) bool { return s.State != state })
 		}
 		if err != nil {
-			copies = append(copies, &model.Copy{Broker: ref, State: state, Dir: dir.Dir, Err: err, Disk: d, IsEarlier: m.Broker.IsEarlier})
+			copies = append(copies, &model.Copy{Broker: ref, State: state, Dir: dir.Dir, Err: err, Disk: d, IsEarlier: m.Broker.IsEarlier, HasEarlier: hasEarlier})
 			continue
 		}
 		for _, s := range sources {
 			isRequested := dir.Requested && !s.State.IsSetAside()
-			c := &model.Copy{Broker: ref, State: s.State, Dir: dir.Dir, Log: &replica.Log{Source: s}, Disk: d, Requested: isRequested, IsEarlier: m.Broker.IsEarlier}
+			c := &model.Copy{Broker: ref, State: s.State, Dir: dir.Dir, Log: &replica.Log{Source: s}, Disk: d, Requested: isRequested, IsEarlier: m.Broker.IsEarlier, HasEarlier: hasEarlier}
 			if c.State == replica.Live && g.isStray(m) {
 				c.State = replica.Stray
 			}

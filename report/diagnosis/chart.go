@@ -61,7 +61,7 @@ func partitionChart(x *model.Partition, width int, ascii bool) []string {
 			continue
 		}
 		label := words.When(c.Broker.Known, "broker ") + page.CopyName(c)
-		if slices.ContainsFunc(x.Copies, func(o *model.Copy) bool { return o != c && o.Broker == c.Broker && o.State == c.State }) {
+		if slices.ContainsFunc(x.Copies, func(o *model.Copy) bool { return o != c && hasSameName(o, c) }) {
 			label += " " + visible.Escape(c.Dir)
 		}
 		if c == x.Ruling.LeaderCopy && !x.Ruling.Guess {

@@ -87,12 +87,18 @@ func missingKeys(d *model.Divergence) string {
 func sideName(copies [2]*model.Copy, i int) string {
 	name := visible.Escape(copies[i].Broker.Label())
 	switch c := copies[i]; {
-	case copies[0].Broker == copies[1].Broker && copies[0].State == copies[1].State:
+	case hasSameName(copies[0], copies[1]):
 		name += " (" + visible.Escape(c.Dir) + ")"
+	case copies[0].Moment() != copies[1].Moment():
+		name += words.Prefixed(" ", c.Moment())
 	case c.Requested:
 		name += " (" + string(c.State) + ")"
 	}
 	return name
+}
+
+func hasSameName(a, b *model.Copy) bool {
+	return a.Broker == b.Broker && a.State == b.State && a.Moment() == b.Moment()
 }
 
 func held(s diff.Side) string {
@@ -127,6 +133,7 @@ type Diff struct {
 	// lag counts the normal differences of the last such partition. mayNotLag is set if a shorter log may be the leader's.
 	lag       string
 	mayNotLag bool
+	changes   changeList
 }
 
 // normalRange is a difference that healthy replicas have.
@@ -138,8 +145,9 @@ type normalRange struct {
 // Add adds one partition. Only the text to print is kept.
 func (t *Diff) Add(x *model.Partition) {
 	before := len(t.items)
-	t.classify(x)
-	t.chart.add(x, len(t.items) > before, t.Width, t.ASCII)
+	t.changes.add(page.PartitionLabel(t.Paths, x), x)
+	t.classify(withoutEarlier(x))
+	t.chart.add(x, len(t.items) > before || !x.Changed.IsOrdinary(), t.Width, t.ASCII)
 	if before == 0 && len(t.items) == 1 {
 		for _, part := range verdict.Parts(x) {
 			t.lost.Add(strings.ToLower(part.Class.Word()), part.Totals.Phrase())
@@ -152,7 +160,7 @@ func (t *Diff) classify(x *model.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
 	compared := t.verdict.Seen.By[verdict.Compared]
 	t.verdict.Add(x)
-	live := lists.Without(x.Copies, func(c *model.Copy) bool { return !c.IsCompared() || c.Err != nil })
+	live := lists.Without(x.Copies, func(c *model.Copy) bool { return !c.IsCompared() || c.Err != nil || c.IsEarlier })
 	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u model.Undetermined) bool { return u.Collect != "" })
 	it := item{topic: x.Topic, partition: x.Name, totals: verdict.Total(x.Topic, x.Losses)}
 	switch {
@@ -177,6 +185,8 @@ func (t *Diff) classify(x *model.Partition) {
 	case slices.ContainsFunc(x.Divergences, func(d model.Divergence) bool { return verdict.Matters(&d) }): // the replicas are uneven after a crash
 		it.class, it.label, it.prose = verdict.Warning, "UNEVEN", name+": "+logEnds(live)
 		t.items = append(t.items, it)
+		return
+	case len(x.Divergences) == 0 && len(live) < 2 && x.Changed != nil:
 		return
 	case len(x.Divergences) == 0 && len(live) < 2:
 		t.alone = append(t.alone, name+words.If(len(x.Copies) == 0, ": no replica is left", oneReplica))
@@ -336,13 +346,17 @@ func (t *Diff) Print(w io.Writer) error {
 			s.sections = append(s.sections, t.section(k, items))
 		}
 	}
-	if s.bottom = page.TornHeadline(&t.verdict); len(s.sections)+len(s.bottom) == 0 {
+	s.bottom = page.TornHeadline(&t.verdict)
+	isClear := len(s.sections)+len(s.bottom) == 0
+	if t.changes.compared > 0 {
+		t.changes.placeIn(s, page.Covered(t.Scope).Claim, isClear)
+	} else if isClear {
 		s.top = t.allClear()
 	}
 	limit := page.MaxListed
 	if page.ShowsDetail(t.Paths) {
 		limit = math.MaxInt
-	} else if len(t.items) > page.FewPartitions {
+	} else if len(t.items) > page.FewPartitions || t.changes.compared > 0 {
 		limit = 0
 	}
 	s.bottom = slices.Concat(s.bottom, t.others(limit), t.lossPointer(), page.RebuildLines(t.Scope), t.remarks())
@@ -374,7 +388,8 @@ func (t *Diff) remarks() []string {
 // that must not read as if nothing was lost.
 func (t *Diff) lossPointer() []string {
 	isShown := len(t.items) == 1 && len(t.lost) > 0 && t.verdict.Gone.Partitions <= 1
-	if isShown {
+	isInChanges := t.verdict.Gone.Lost().All() > 0 && t.verdict.Gone.Lost().All() <= t.changes.dropped.Lost().All()
+	if isShown || isInChanges {
 		return nil
 	}
 	return lossPointer(&t.verdict)
@@ -457,11 +472,14 @@ func (t *Diff) others(limit int) []string {
 
 const oneReplica = ": one replica only, nothing to compare"
 
-// OrderSides returns the sides of a divergence in the order in which they are shown: the leader first, otherwise
+// OrderSides returns the sides of a divergence in the order in which they are shown: an earlier copy or the leader first, otherwise
 // the longer log, otherwise the lower broker id.
 func OrderSides(d *model.Divergence) ([2]*model.Copy, [2]diff.Side) {
 	copies, sides := [2]*model.Copy{d.A, d.B}, d.Sides
 	endA, endB := d.A.Log.LogEndOffset, d.B.Log.LogEndOffset
+	if d.B.IsEarlier {
+		return [2]*model.Copy{d.B, d.A}, [2]diff.Side{sides[1], sides[0]}
+	}
 	if d.Ruled {
 		return copies, sides
 	}

@@ -34,7 +34,9 @@ type DiffRecords struct {
 
 // Add reads the records of a partition, and returns the reads that have failed.
 func (t *DiffRecords) Add(ctx context.Context, x *model.Partition) (failed []logdir.PathError) {
-	list := lists.Filter(x.Divergences, func(d model.Divergence) bool { return verdict.Matters(&d) })
+	list := lists.Filter(x.Divergences, func(d model.Divergence) bool {
+		return verdict.Matters(&d) || (d.B.IsEarlier && x.Changed.HasDropped(d.From, d.To))
+	})
 	if len(list) == 0 && t.Normal {
 		list = x.Divergences
 	}

@@ -15,6 +15,7 @@ import (
 	"kafsck/replica"
 	"kafsck/report/page"
 	"kafsck/verdict"
+	"kafsck/verdict/narrate"
 	"kafsck/verdict/runbook"
 )
 
@@ -42,6 +43,7 @@ type Epochs struct {
 	withEpochs int      // partitions in which some batch has a leader epoch
 	checked    int      // checkpoints that were compared with their logs
 	truncated  []string // partitions of which kafsck prestart has kept offsets that the log no longer has
+	dropped    []string // what the brokers of each partition have truncated since an earlier copy
 	topics     page.TopicTable
 	forks      []forkRow
 	events     verdict.Events // unclean elections after which replicas diverged
@@ -104,9 +106,13 @@ func (t *Epochs) Add(x *model.Partition, e *model.Epochs) {
 	if slices.ContainsFunc(e.Copies, hasBatchEpochs) {
 		t.withEpochs++
 	}
+	truncation, isTruncated := verdict.Truncation(x)
+	if isTruncated {
+		t.dropped = append(t.dropped, narrate.ChangeProse(page.PartitionLabel(t.Paths, x), truncation))
+	}
 	var problems []string
 	for problem, is := range map[string]bool{"wrong epoch file": defects > 0, "replicas diverged": parted, "suspect batches": suspect > 0, "not read": unread,
-		"damaged batches": len(t.damaged) > damagedBefore} {
+		"damaged batches": len(t.damaged) > damagedBefore, "truncated since before": isTruncated} {
 		if is {
 			problems = append(problems, problem)
 		}
@@ -118,6 +124,9 @@ func (t *Epochs) Add(x *model.Partition, e *model.Epochs) {
 			if p.Parted {
 				fork.offsets = append(fork.offsets, p.Offset)
 			}
+		}
+		if isTruncated {
+			fork.offsets = append(fork.offsets, truncation.From)
 		}
 		t.forks = append(t.forks, fork)
 	}
@@ -413,6 +422,9 @@ func (t *Epochs) Print(w io.Writer) error {
 	if proved := t.parted - t.unproved; proved > 0 {
 		say("DIVERGED ", "%s of %s: %s", words.Comma(proved), words.Partitions(n), words.If(proved == 1, t.fork, "the leader epochs of the replicas contradict each other"))
 	}
+	if k := len(t.dropped); k > 0 {
+		say("DIVERGED ", "%s of %s: %s%s", words.Comma(k), words.Partitions(n), words.When(k > 1, "for example, "), t.dropped[0])
+	}
 	if t.unproved > 0 {
 		say("DIVERGED? ", "%s of %s: %s", words.Comma(t.unproved), words.Partitions(n), t.doubt)
 	}
@@ -422,7 +434,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	if len(t.damaged) > 0 {
 		say("DAMAGED ", "the batches at %s", visible.Escape(words.Join(words.First(t.damaged, 3), "; ")))
 	}
-	faults := t.defects + t.parted + t.suspect + len(t.damaged)
+	faults := t.defects + t.parted + t.suspect + len(t.damaged) + len(t.dropped)
 	switch {
 	case faults+t.Scope.Errors > 0:
 	case n == 0:

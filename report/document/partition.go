@@ -109,7 +109,7 @@ func replicaChart(p *model.Partition) *chart {
 
 // replicaLane draws one replica and returns the top of its bar.
 func (c *chart) replicaLane(r *model.Copy, leader bool) int {
-	title := visible.Escape(r.Broker.Label()) + words.If(leader, " (leader)", "") + words.If(r.State == replica.Live, "", " ("+string(r.State)+")")
+	title := visible.Escape(r.Label()) + words.If(leader, " (leader)", "") + words.If(r.State == replica.Live, "", " ("+string(r.State)+")")
 	title += fmt.Sprint(": ends at ", r.Log.LogEndOffset)
 	watermark := r.Log.HighWatermark
 	if watermark != nil {

@@ -62,6 +62,8 @@ type Paths struct {
 	// Inputs are the PATHs for a follow-up command. Before are those of each evidence that the closing check has read.
 	Inputs []string
 	Before [][]string
+	// Moments is empty unless the inputs have some broker from two moments.
+	Moments Moments `cbor:",omitempty"`
 	// NewFolder is the name for the incident's folder, or "" if there cannot be one. FolderExists is set if it is open already.
 	NewFolder    string
 	FolderExists bool
@@ -119,4 +121,12 @@ type RepairedFile struct {
 // RepairedFile makes the entry of one plan for x.
 func (p *Paths) RepairedFile(x *model.Partition, plan *epochfile.EpochPlan) RepairedFile {
 	return RepairedFile{Plan: plan, Label: PartitionLabel(p, x), Typed: p.Typed(plan.Old.Path)}
+}
+
+// Moments says where the copies from before and after are.
+type Moments struct {
+	// Earlier are the copies from before, unless the first PATH has just those.
+	Earlier []string `cbor:",omitempty"`
+	// OnlyLater is the PATH with the copy from after, if the inputs are one broker.
+	OnlyLater string `cbor:",omitempty"`
 }

@@ -79,9 +79,10 @@ func Narration(indent int, lines narrate.Lines) (out []string) {
 // BrokerIDs names brokers by id.
 func BrokerIDs(ids []int32) string { return narrate.BrokerIDs(ids) }
 
-// CopyName names a copy by its broker, and adds its state unless it is live.
+// CopyName names a copy by its broker and its moment, and adds its state unless it is live.
 func CopyName(c *model.Copy) string {
-	return visible.Escape(c.Broker.Name) + words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
+	return words.If(c.Broker.Known || c.Moment() == "", visible.Escape(c.Broker.Name)+words.Prefixed(" ", c.Moment()), c.Moment()) +
+		words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
 }
 
 // Lines collects the lines of a text. Like Wrap, the methods that lay out prose escape it.

@@ -139,7 +139,7 @@ func (s *diffScreen) compare() ui.Task {
 }
 
 func hunkOf(d *diff.Divergence, a, b *model.Copy) aligned.Hunk {
-	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Broker.Label()), narrate.SideText(&d.Sides[0]), words.Capital(b.Broker.Label()), narrate.SideText(&d.Sides[1]))
+	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Label()), narrate.SideText(&d.Sides[0]), words.Capital(b.Label()), narrate.SideText(&d.Sides[1]))
 	if d.Sides[1].From >= d.Sides[1].To {
 		text += " there"
 	}

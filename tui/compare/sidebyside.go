@@ -120,9 +120,9 @@ func itemText(x *aligned.Item) string {
 func (s *diffScreen) matchText(m aligned.Match) string {
 	switch m {
 	case aligned.LeftOnly:
-		return "only on " + s.copyOn(0).Broker.Label()
+		return "only on " + s.copyOn(0).Label()
 	case aligned.RightOnly:
-		return "only on " + s.copyOn(1).Broker.Label()
+		return "only on " + s.copyOn(1).Label()
 	case aligned.EpochDiffers:
 		return "the same, but in different leader epochs"
 	case aligned.Identical:

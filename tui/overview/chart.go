@@ -131,7 +131,7 @@ func (s *partitionScreen) info(w int, st *ui.Theme) []string {
 	if !c.Readable() {
 		return lines
 	}
-	where := "offset " + ui.Itoa(s.cursor) + " on " + c.Broker.Label()
+	where := "offset " + ui.Itoa(s.cursor) + " on " + c.Label()
 	var facts []string
 	switch e := l.ranges.At(s.cursor); {
 	case s.cursor >= c.Log.LogEndOffset:

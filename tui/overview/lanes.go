@@ -98,12 +98,15 @@ func markDivergences(p *model.Partition, lanes []lane) {
 			if side == 1 {
 				other = d.A
 			}
-			m := barMark{d.From, '~', narrate.LevelWarning, fmt.Sprintf("differs from %s at %s (%s)", other.Broker.Label(), words.Offsets(d.From, d.To), d.Kind)}
+			m := barMark{d.From, '~', narrate.LevelWarning, fmt.Sprintf("differs from %s at %s (%s)", other.Label(), words.Offsets(d.From, d.To), d.Kind)}
 			x := laneSpan{d.Sides[side].From, d.Sides[side].To, fillDiffer, narrate.LevelWarning}
 			switch {
+			case d.B.IsEarlier && p.Changed.HasDropped(d.From, d.To):
+				m.sign = '≠'
+				m.text = "dropped between before and after: " + words.Offsets(d.From, d.To)
 			case fork:
 				m.sign = '≠'
-				m.text = "diverges from " + other.Broker.Label()
+				m.text = "diverges from " + other.Label()
 			case d.Kind == diff.Behind || d.Kind == diff.LeaderBehind:
 				m.sign, m.level = '<', narrate.LevelNote
 				x.level = narrate.LevelNone

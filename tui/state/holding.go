@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/verdict"
 	"kafsck/verdict/narrate"
@@ -112,6 +113,8 @@ func Role(p *model.Partition, c *model.Copy) string {
 	switch {
 	case c.State != replica.Live:
 		return SetAside(c.State)
+	case c.IsEarlier:
+		return "before"
 	case c.Extra:
 		return "second directory"
 	case p.Ruling.Leader == nil:
@@ -136,7 +139,8 @@ func CopyLabel(p *model.Partition, c *model.Copy) string {
 	if c.Broker.Known {
 		label = "broker " + label
 	}
-	if role := Role(p, c); role != "follower" && role != "replica" {
+	label += words.Prefixed(" ", c.Moment())
+	if role := Role(p, c); role != "follower" && role != "replica" && role != c.Moment() {
 		label += " (" + role + ")"
 	}
 	return label

@@ -52,6 +52,9 @@ func whereMissing(x *model.Partition, losses []model.Loss) string {
 			traces++
 		}
 	}
+	if by := losses[0].DroppedBy; by != nil {
+		return "in the copy of " + by.Label() + " from before, but not in that from after. The leader's log is not among the inputs"
+	}
 	switch len(losses) {
 	case damagedEverywhere:
 		return "damaged in every copy among these inputs"

@@ -58,6 +58,10 @@ func LeaderOf(x *model.Partition) string {
 	switch kept, crash := duplicateLeaderCopy(x), x.PendingCrash(); {
 	case r.Leader == nil, crash != nil && crash.Shortest != nil:
 		return "whoever is elected"
+	case r.LeaderCopy != nil && r.LeaderCopy.HasEarlier && !r.Leader.Known:
+		return "the copy from after"
+	case r.LeaderCopy != nil && r.LeaderCopy.HasEarlier:
+		return words.When(!r.Guess, "its leader, ") + r.Leader.Label() + ", in the copy from after"
 	case kept != nil:
 		return r.Leader.Label() + " in " + kept.Dir + " (the current one of its directories for this partition)"
 	case r.Guess:

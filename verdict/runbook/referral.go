@@ -47,3 +47,16 @@ func Referral(c Commands, warning string) []string {
 	}
 	return append(lines, "Verdict and steps: "+visible.Escape(cmp.Or(c.Unfiltered, c.Again(""))))
 }
+
+// ReferralToExport ends a referral with the export of the records that were dropped between two copies. later is the PATH with the
+// later copy if that is one broker's, and otherwise "". Its logs then stand in for the leaders'.
+func ReferralToExport(c Commands, referral []string, later string) []string {
+	flags := []string{"--lost", "--out", c.Out("dropped.jsonl")}
+	if later != "" {
+		flags = append(flags, "--against", later)
+	}
+	if len(referral) == 0 {
+		referral = []string{""}
+	}
+	return append(referral, "Export what was dropped: "+visible.Escape(c.Again("export", flags...)))
+}

@@ -1,0 +1,98 @@
+package change_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"kafsck/incident"
+	"kafsck/incident/model"
+	"kafsck/internal/logtest"
+	"kafsck/internal/rofs"
+	"kafsck/logdir"
+)
+
+const topic = "topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; "
+
+// disk describes one log directory. Each has a second partition, which does not change.
+func disk(moment string, broker int, facts string) string {
+	return fmt.Sprintf("broker %d dir=%s/broker-%[1]d ; topic u-0 id=gF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch ; hw 1 ; %[3]s\n", broker, moment, facts)
+}
+
+// twice describes the log of t-0 on broker 1, before and after.
+func twice(before, after string) string {
+	return disk("before", 1, topic+before) + disk("after", 1, topic+after)
+}
+
+func describe(r *model.ChangeRow) string {
+	var parts []string
+	for _, c := range r.Changes {
+		text := fmt.Sprintf("%s %d..%d", c.Kind, c.From, c.To)
+		switch {
+		case c.Kind == model.ChangeEpochs:
+			text = fmt.Sprint(c.Kind, " ", c.Epochs)
+		case c.Kind == model.ChangeMoved:
+			text = fmt.Sprint(c.Kind, " ", c.NewDisk)
+		case c.Records > 0:
+			text += fmt.Sprint(" records=", c.Records)
+		}
+		if c.Kind.Drops() {
+			text += fmt.Sprint(" committed=", c.Committed, " brokers=", len(c.Brokers))
+		}
+		if !c.IsOrdinary {
+			text += "!"
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, "; ")
+}
+
+func TestChangesBetweenTwoCopies(t *testing.T) {
+	const (
+		five    = "segment 0 ; batch records=5 epoch=0 ; "
+		ten     = five + "batch records=5 ; "
+		disks   = "broker 1 dir=%[1]s/d0 directoryid=AF7bEvJ3TEm5wvFBX5mlPw ; %[2]s\nbroker 1 dir=%[1]s/d1 directoryid=BF7bEvJ3TEm5wvFBX5mlPw ; %[3]s\n"
+		other   = "topic u-0 id=gF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch ; hw 1"
+		sameKey = "batch key=a ; "
+	)
+	for _, row := range []struct{ rule, disks, want string }{
+		{"Equal copies have no change", twice(ten+"hw 10", ten+"hw 10"), ""},
+		{"A prefix has only grown", twice(five+"hw 5", ten+"hw 10"), "appended 5..10 records=5"},
+		{"A later copy does not lag", twice(ten+"hw 10", five+"hw 5"),
+			"truncated 5..10 records=5 committed=yes brokers=1!; high-watermark-back 5..10!"},
+		{"Records above the high watermark may have been committed", twice(ten+"hw 5", five+"hw 5"),
+			"truncated 5..10 records=5 committed=unknown brokers=1!"},
+		{"Equal values in another epoch replace the records", twice(five+"batch records=5 value=v ; hw 10", five+"batch records=5 epoch=1 value=v ts=1900000000000 ; hw 10"),
+			"replaced 5..10 records=5 committed=yes brokers=1!; appended 5..10 records=5; new-epochs [1]"},
+		{"Records that two brokers drop count once", twice(ten+"hw 10", five+"hw 5") + disk("before", 2, topic+ten+"hw 10") + disk("after", 2, topic+five+"hw 5"),
+			"truncated 5..10 records=5 committed=yes brokers=2!; high-watermark-back 5..10!"},
+		{"Retention is ordinary", twice(five+"segment 5 ; batch records=5 ; hw 10", "segment 5 ; batch base=5 records=5 epoch=0 ; hw 10 ; logstart 5"),
+			"expired 0..5 records=5"},
+		{"So is a deletion of records", twice(ten+"hw 10", ten+"hw 10 ; logstart 7"), "expired 0..7 records=7"},
+		{"Deleted records must not come back", twice(ten+"hw 10 ; logstart 7", ten+"hw 10"), "log-start-back 0..7!"},
+		{"Compaction is ordinary", twice("segment 0 ; "+sameKey+sameKey+sameKey+"segment 3 ; batch ; hw 4 ; cleaner 0", "segment 0 ; batch base=2 key=a ; segment 3 ; batch ; hw 4 ; cleaner 3"),
+			"cleaned 0..2 records=2"},
+		{"A directory is gone if the checkpoint still has its line", disk("before", 1, topic+ten+"hw 10") +
+			disk("after", 1, fmt.Sprintf("broker 1 dir=after/broker-1 ; file replication-offset-checkpoint hex=%x", "0\n2\nt 0 10\nu 0 1\n")), "gone 0..10 records=10!"},
+		{"Otherwise Kafka has removed it", disk("before", 1, topic+ten+"hw 10") + disk("after", 1, ""), "deleted-or-reassigned 0..10 records=10"},
+		{"A new directory", disk("before", 1, "") + disk("after", 1, topic+ten+"hw 10"), "new 0..10 records=10"},
+		{"A move between disks", fmt.Sprintf(disks, "before", other+" ; "+topic+ten+"hw 10", "") + fmt.Sprintf(disks, "after", other, topic+ten+"hw 10"), "moved after/d1"},
+	} {
+		t.Run(row.rule, func(t *testing.T) {
+			c, err := logdir.DiscoverFS(rofs.FromFS(logtest.FS(t, row.disks)), "case", logdir.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			got := "no row"
+			for p := range incident.Open(c, incident.Options{Compare: true, CountDifferences: true}).Partitions(t.Context()) {
+				if p.Topic == "t" && p.Changed != nil {
+					got = describe(p.Changed)
+				}
+			}
+			if got != row.want {
+				t.Errorf("got  %s\nwant %s", got, row.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,115 @@
+package change
+
+import (
+	"errors"
+	"path"
+	"slices"
+
+	"kafsck/incident/model"
+	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/replica"
+)
+
+// addLog enters the changes of a log that a broker has at both moments.
+func (j *judge) addLog(before, after *model.Copy) error {
+	own, err := j.findDropped(before, after)
+	if err != nil {
+		return err
+	}
+	j.addSetbacks(before, after)
+	if !j.opt.CountDifferences {
+		return nil
+	}
+	j.addMove(before, after)
+	j.addEpochs(before, after)
+	// Both logs have the same history in common, as far as they reach.
+	common := replica.Span{From: max(before.Log.LogStartOffset, after.Log.LogStartOffset), To: min(before.Log.LogEndOffset, after.Log.LogEndOffset)}
+	for _, x := range own {
+		if x.kind != model.ChangeMissing {
+			common.To = min(common.To, *x.From)
+		}
+	}
+	if from := max(common.To, after.Log.LogStartOffset); from < after.Log.LogEndOffset {
+		err = j.addRange(model.ChangeAppended, after, from, after.Log.LogEndOffset)
+	}
+	return errors.Join(err, j.addExpired(before, after, min(common.To, j.p.StartOf(after))), j.addCleaned(before, after, common, own))
+}
+
+// addSetbacks enters a high watermark or a log start that went back.
+func (j *judge) addSetbacks(before, after *model.Copy) {
+	old, now := before.Log.HighWatermark, after.Log.HighWatermark
+	if old != nil && now != nil && *now < *old {
+		j.add(after, model.Change{Kind: model.ChangeWatermarkBack, From: *now, To: *old})
+	}
+	start := j.p.StartOf(after)
+	if after.Hot() { // a running broker writes its log starts only once a minute
+		start = max(start, j.p.ExtentOf(after).DeletedBelow())
+	}
+	if oldStart := j.p.StartOf(before); start < oldStart && !after.Log.Empty() {
+		j.add(after, model.Change{Kind: model.ChangeLogStartBack, From: start, To: oldStart})
+	}
+}
+
+func (j *judge) addMove(before, after *model.Copy) {
+	old, now := before.Log.Partition.LogDir, after.Log.Partition.LogDir
+	isMoved := old.DirectoryID() != now.DirectoryID()
+	if old.DirectoryID() == "" || now.DirectoryID() == "" {
+		hasSeveralDisks := len(old.Broker.Dirs) > 1 || len(now.Broker.Dirs) > 1
+		isMoved = hasSeveralDisks && path.Base(old.Path) != path.Base(now.Path)
+	}
+	if isMoved {
+		j.add(after, model.Change{Kind: model.ChangeMoved, OldDisk: old.Path, NewDisk: now.Path})
+	}
+}
+
+func (j *judge) addEpochs(before, after *model.Copy) {
+	var epochs []int32
+	for _, e := range slices.Concat(after.Log.Lineage.Rebuild(), after.Log.Credible()) {
+		if e.Epoch > before.Log.LatestEpoch() {
+			epochs = append(epochs, e.Epoch)
+		}
+	}
+	if len(epochs) > 0 {
+		j.add(after, model.Change{Kind: model.ChangeEpochs, Epochs: lists.Distinct(epochs)})
+	}
+}
+
+// addExpired enters the records below the later log start, as far as no other change has them.
+func (j *judge) addExpired(before, after *model.Copy, to int64) error {
+	if from := before.Log.LogStartOffset; from < to && j.p.StartOf(before) < j.p.StartOf(after) {
+		return j.addRange(model.ChangeExpired, before, from, to)
+	}
+	return nil
+}
+
+// addCleaned enters the records that the cleaner has removed from the offsets that both logs have.
+func (j *judge) addCleaned(before, after *model.Copy, common replica.Span, own []dropped) error {
+	if !j.p.CompactedAt(common.From) {
+		return nil
+	}
+	differing := spans.Clip(before.Log.Differing(after.Log), common.From, common.To)
+	x := model.Change{Kind: model.ChangeCleaned}
+	for _, s := range differing {
+		old, isOldExact, oldErr := count(j.p, before, s)
+		now, isExact, err := count(j.p, after, s)
+		if err := errors.Join(oldErr, err); err != nil {
+			return err
+		}
+		if isOldExact && isExact {
+			x.Records += old - now
+		} else {
+			x.IsEstimated = true
+		}
+	}
+	for _, d := range own {
+		if d.kind == model.ChangeMissing {
+			x.Records -= *d.DataRecords
+		}
+	}
+	if x.Records = max(x.Records, 0); x.Records > 0 || x.IsEstimated {
+		x.From, x.To = differing[0].From, lists.Last(differing).To
+		j.add(after, x)
+	}
+	return nil
+}
