@@ -3,6 +3,7 @@ package clusterstate
 import (
 	"cmp"
 	"encoding/binary"
+	"iter"
 	"math"
 	"slices"
 	"sync"
@@ -68,7 +69,7 @@ type State struct {
 	indexOnce sync.Once
 	configs   map[configKey][]*kraft.ConfigChange
 	byName    map[string][]*kraft.Topic
-	counts    map[wire.UUID]int32
+	numbers   map[wire.UUID][]int32 // of the partitions, ascending
 }
 
 // Controller records that a node became the active controller.
@@ -92,9 +93,12 @@ func (s *State) buildIndexes() {
 	for _, t := range s.Topics {
 		lists.AppendAt(s.byName, t.Name, t)
 	}
-	s.counts = map[wire.UUID]int32{}
+	s.numbers = map[wire.UUID][]int32{}
 	for id := range s.Partitions {
-		s.counts[id.Topic] = max(s.counts[id.Topic], id.Partition+1)
+		lists.AppendAt(s.numbers, id.Topic, id.Partition)
+	}
+	for _, numbers := range s.numbers {
+		slices.Sort(numbers)
 	}
 	for _, topics := range s.byName {
 		slices.SortFunc(topics, func(a, b *kraft.Topic) int {
@@ -141,7 +145,23 @@ func (s *State) HasGapAfter(broker int32) bool {
 // PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.
 func (s *State) PartitionCount(topic wire.UUID, atLeast int32) int32 {
 	s.indexOnce.Do(s.buildIndexes)
-	return max(s.counts[topic], atLeast)
+	count := int32(0)
+	if numbers := s.numbers[topic]; len(numbers) > 0 {
+		count = max(lists.Last(numbers)+1, 0)
+	}
+	return max(count, atLeast)
+}
+
+// PartitionsOf yields the known partitions of a topic, in the order of their numbers.
+func (s *State) PartitionsOf(topic wire.UUID) iter.Seq2[int32, *kraft.Partition] {
+	s.indexOnce.Do(s.buildIndexes)
+	return func(yield func(int32, *kraft.Partition) bool) {
+		for _, n := range s.numbers[topic] {
+			if !yield(n, s.Partitions[kraft.PartitionID{Topic: topic, Partition: n}]) {
+				return
+			}
+		}
+	}
 }
 
 // Config returns the value that one topic or broker had stored under a key, after the change at the

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 )
 
 // TopicConfig resolves the settings of one topic in Kafka's order of precedence: the topic's own
@@ -183,4 +184,24 @@ func (c TopicConfig) inState(resourceType int8, resource string) func(string) (s
 		}
 		return c.state.Config(c.at, resourceType, resource, key)
 	}
+}
+
+// Changed returns the settings that are not at Kafka's defaults, by name. They include those of the topic that this package
+// does not know.
+func (c TopicConfig) Changed() (list []Setting) {
+	for name, def := range definitions {
+		if s := c.resolve(name); !def.brokerOnly && s.Origin != KafkaDefault {
+			list = append(list, s)
+		}
+	}
+	if c.state != nil {
+		for _, x := range c.state.SettingsAt(c.at) {
+			isOwn := x.ResourceType == kraft.ResourceTopic && x.ResourceName == c.topic
+			if isOwn && !slices.ContainsFunc(list, func(s Setting) bool { return s.Name == x.Name }) {
+				list = append(list, Setting{Name: x.Name, Value: *x.Value, Origin: TopicLevel, Key: x.Name, Broker: NoBroker})
+			}
+		}
+	}
+	lists.SortBy(list, func(s Setting) string { return s.Name })
+	return list
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 
+	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/visible"
@@ -24,9 +25,13 @@ type Listing struct {
 	Scope *page.Scope
 	// Paths says how much to show. If it is nil, every partition directory is listed.
 	Paths *page.Paths
+	// Describes is set if the user has chosen topics. Topics has those that the metadata know.
+	Describes bool
+	Topics    []incident.TopicState
 
 	rows   map[string][]listed // keyed by the partition's directory as it is shown
 	errors []logdir.PathError
+	stale  []string // the partitions whose logs are newer than the metadata
 	// replicas has the tables of the partitions, if comparesReplicas.
 	replicas []string
 }
@@ -49,6 +54,9 @@ func (t *Listing) Add(x *model.Partition) {
 		t.rows = map[string][]listed{}
 	}
 	t.errors = append(t.errors, x.Errors...)
+	if x.Stale {
+		t.stale = append(t.stale, x.Name)
+	}
 	if t.comparesReplicas() {
 		t.replicas = append(t.replicas, t.replicaTable(x)...)
 		return
@@ -108,6 +116,9 @@ func (t *Listing) Print(w io.Writer) error {
 	out := t.lines(false)
 	if t.Paths != nil && page.ShouldFold(t.Paths, 0, out) {
 		out = append(t.lines(true), page.UnfoldHint(t.Paths, "", "ls")...)
+	}
+	if t.Describes {
+		out = append(t.describe(), out...)
 	}
 	return page.Write(w, out)
 }
