@@ -79,7 +79,7 @@ read twice, what blocks it, and the reset that prevents a skip. If the offset
 commits themselves may be lost, the answer is UNDETERMINED.
 
 --group also reads the group's earlier commits. It says when a position went back,
-or jumped over offsets that were deleted before the group read them. Add --server-log
+had expired, or jumped over offsets that were deleted before the group read them. Add --server-log
 to see jumps below the present log start too. The number of each group's commits
 shows who fills __consumer_offsets.
 
@@ -228,6 +228,7 @@ func (o *groupsOptions) read(ctx context.Context, opened *incident.Incident) (in
 		inc = opened.With(func(opt *incident.Options) {
 			opt.Compare = true
 			opt.Transactions = true
+			opt.Indexes = true
 			opt.OffsetsPartitions = homes
 		})
 		g = inc.QueryGroups(ctx, query)

@@ -151,6 +151,7 @@ type moveLine struct {
 	DeletedTo int64   `json:"deletedTo,omitempty"`
 	Lost      int64   `json:"lostOffsets,omitempty"`
 	Readable  int64   `json:"readableOffsets,omitempty"`
+	ExpiredMs int64   `json:"expiredTimeMs,omitempty"`
 }
 
 // Groups writes which replicas the commits were read from, what could not be decoded, and each group with its
@@ -255,7 +256,7 @@ func positionOf(v *topics.GroupView, p *topics.GroupPosition) groupOffsetLine {
 	}
 	l.EarlierMoves = p.Movements.Earlier
 	for _, moved := range p.Movements.List {
-		move := moveLine{Kind: string(moved.Kind), From: moved.From, To: moved.To, DeletedTo: moved.DeletedTo, Lost: moved.Lost, Readable: moved.Readable}
+		move := moveLine{Kind: string(moved.Kind), From: moved.From, To: moved.To, DeletedTo: moved.DeletedTo, Lost: moved.Lost, Readable: moved.Readable, ExpiredMs: moved.ExpiredMs}
 		move.Time, move.TimeMs = timestamp(moved.ToMs)
 		l.Moves = append(l.Moves, move)
 	}

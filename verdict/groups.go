@@ -14,7 +14,7 @@ func GroupsStatus(g *topics.Groups, views topics.GroupViews, gaps []topics.Commi
 	}
 	s := StatusOf(some((*topics.Meeting).Alerts), some(func(m *topics.Meeting) bool { return m.HistoryGone && !m.Known }))
 	for _, v := range views {
-		s |= StatusOf(v.Moved(topics.Jumped)+v.Moved(topics.MayHaveJumped) > 0, false)
+		s |= StatusOf(v.Moved(topics.Jumped)+v.Moved(topics.MayHaveJumped)+v.MayHaveSkippedAtExpiry() > 0, false)
 		if p := v.Pipeline; p != nil {
 			s |= StatusOf(p.Duplicates > 0, p.Undecided)
 		}

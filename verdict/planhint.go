@@ -17,6 +17,7 @@ type PlanHint struct {
 	Records bool                // an action needs --level records
 	Salvage bool                // several replicas of a partition are damaged, which calls for a salvage
 	Listed  bool                // a finding is a gap that an earlier salvage listed
+	Skips   bool                // a damaged .index entry may have made consumers skip records
 	damaged map[string][]string // the damaged brokers, by partition
 }
 
@@ -35,6 +36,7 @@ func (h *PlanHint) Add(f *finding.Finding) {
 		return
 	}
 	h.Planned = true
+	h.Skips = h.Skips || slices.Contains([]finding.Code{finding.IndexPointsNowhere, finding.IndexWrongOffset, finding.IndexOutOfOrder}, f.Code)
 	h.Logs = h.Logs || concernsSegments(f)
 	h.Damaged = h.Damaged || check.Has(f.Code, check.DamagedBytes)
 	h.Records = h.Records || f.Code == finding.InnerRecordInvalid

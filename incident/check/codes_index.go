@@ -55,20 +55,21 @@ var indexCodes = inScope(ScopeSegment, []Code{
 	{Code: finding.IndexOutOfOrder, Plan: warning, Severities: severities(damage), Meaning: "Entries of an .index are out of order.",
 		How:   "Damaged bytes, or offsets that went backwards in the .log.",
 		Kafka: "Does not check this (since 2.3). Lookups in the index miss batches. An unclean start that finds offsets out of order in the .log empties the segment.",
-		Do:    "kafsck repair plan rebuilds the file from the .log."},
+		Do:    rebuildIndex},
 	{Code: finding.TimeIndexOutOfOrder, Plan: warning, Severities: severities(damage), Meaning: "Entries of a .timeindex are out of order.",
 		How:   "Damaged bytes.",
 		Kafka: "Does not check this (since 2.3). Lookups by time go wrong, and retention by time may too.",
 		Do:    "kafsck repair plan rebuilds the file from the .log."},
 	{Code: finding.IndexPointsNowhere, Traits: DerivedFile, Plan: warning, Severities: severities(damage), Meaning: "An .index entry points to a byte where no batch begins, or past the end of the .log.",
 		How: "Damaged bytes, an index from another .log, or a .log that was edited.",
-		Kafka: "Does not check this (since 2.3). If it is the last segment and the shutdown was clean, Kafka takes the segment's base offset as the log end. " +
+		Kafka: "Does not check this (since 2.3). A consumer that fetches at these offsets fails, or skips the rest of the segment without an error. " +
+			"If it is the last entry of the last segment and the shutdown was clean, Kafka takes the segment's base offset as the log end. " +
 			"New records then reuse the offsets of the existing ones.",
-		Do: "kafsck repair plan rebuilds the file from the .log."},
+		Do: rebuildIndex},
 	{Code: finding.IndexWrongOffset, Traits: DerivedFile, Plan: warning, Severities: severities(damage), Meaning: "An .index entry has an offset that does not match the batch that it points to.",
 		How:   "Damaged bytes, or an index from another .log.",
 		Kafka: "Does not check this (since 2.3). Fetches from such an offset begin either too early or too late. If they begin too late, they skip records.",
-		Do:    "kafsck repair plan rebuilds the file from the .log."},
+		Do:    rebuildIndex},
 	{Code: finding.TimeIndexWrong, Traits: DerivedFile, Plan: warning, Severities: severities(warning), Meaning: "A .timeindex entry has a timestamp or an offset that does not match the .log.",
 		How:   "Damaged bytes, an index from another .log, or wrong timestamps in batch headers (KAFKA-16310).",
 		Kafka: "Does not check this. Lookups by time go wrong, and retention by time may too.",
@@ -148,3 +149,5 @@ var indexCodes = inScope(ScopeSegment, []Code{
 		Kafka: "Kafka is not affected. This finding concerns only kafsck.",
 		Do:    "kafsck dump shows the whole file."},
 })
+
+const rebuildIndex = "kafsck repair plan rebuilds the file from the .log. That brings back no consumer that has skipped records, so run kafsck groups first."

@@ -50,7 +50,7 @@ func readOnePass(ctx context.Context, o *model.Options, src replica.Source, opt 
 
 // withChecks adds the checks that the run asks for to the options of one read.
 func withChecks(o *model.Options, opt replica.Options) replica.Options {
-	opt.Files, opt.Records, opt.Transactions, opt.NowMs = o.Files, o.Records, o.Transactions || o.Hanging, o.NowMs
+	opt.Files, opt.Records, opt.Transactions, opt.NowMs = o.Files || o.Indexes, o.Records, o.Transactions || o.Hanging, o.NowMs
 	opt.NoReadAhead, opt.DropProducers, opt.TrustPreallocation = noReadAhead(o), true, o.Quick
 	return opt
 }

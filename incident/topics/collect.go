@@ -43,7 +43,7 @@ func (t *Source) QueryGroups(ctx context.Context, q GroupQuery) *Groups {
 const fewGroupsShare = 8
 
 func (t *Source) readGroups(ctx context.Context, q GroupQuery, only []int32) *Groups {
-	g := &Groups{AsOf: q.AsOf, store: newCommitStore(), commitCounts: map[groupID]int64{}, movements: map[uint32]Movements{}}
+	g := &Groups{AsOf: q.AsOf, store: newCommitStore(), commitCounts: map[groupID]int64{}, movements: map[uint32]Movements{}, isFollowed: q.Follows != nil}
 	if only != nil {
 		g.store.limit /= fewGroupsShare
 	}
@@ -191,10 +191,10 @@ func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 			o.rows = append(o.rows, row)
 		}
 	} else if c.from && counts {
+		c.follow(&row)
 		c.unplace(row.key)
 		row.position = true
 		c.positions[row.key] = rows.n
-		c.follow(&row)
 		if row.deleted {
 			c.dropOpen(row.key)
 		}
@@ -211,6 +211,15 @@ func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 	}
 }
 
+// position returns the current position of a key.
+func (c *groupCollector) position(key uint32) (commitRow, bool) {
+	i, ok := c.positions[key]
+	if !ok || i == notInRows {
+		return c.apart[key], ok
+	}
+	return *c.rows.at(i), true
+}
+
 // unplace removes the current position of a key.
 func (c *groupCollector) unplace(key uint32) {
 	if i, ok := c.positions[key]; ok && i == notInRows {
@@ -223,16 +232,10 @@ func (c *groupCollector) unplace(key uint32) {
 // placeCommitted makes a commit from a transaction the position of its key, unless a later record has replaced it
 // (OffsetMetadataManager).
 func (c *groupCollector) placeCommitted(row commitRow) {
-	if i, ok := c.positions[row.key]; ok {
-		known := c.apart[row.key]
-		if i != notInRows {
-			known = *c.rows.at(i)
-		}
-		if known.recordOffset > row.recordOffset {
-			return
-		}
-		c.unplace(row.key)
+	if known, ok := c.position(row.key); ok && known.recordOffset > row.recordOffset {
+		return
 	}
+	c.unplace(row.key)
 	c.positions[row.key], c.apart[row.key] = notInRows, row
 	c.follow(&row)
 }

@@ -126,6 +126,7 @@ type Groups struct {
 
 	commitCounts map[groupID]int64
 	movements    map[uint32]Movements // by key
+	isFollowed   bool                 // the query has named groups
 }
 
 // Cache holds what is read of internal topics, once for each Incident.

@@ -20,6 +20,8 @@ const (
 	Jumped MovementKind = "jumped"
 	// MayHaveJumped means that it passed deleted offsets in an unusually large step. A consumer may have fetched them before.
 	MayHaveJumped MovementKind = "may-have-jumped"
+	// Expired means that the position had expired or was deleted between the two commits, so auto.offset.reset decided where the group went on.
+	Expired MovementKind = "expired"
 )
 
 // Movement is a change between two consecutive commits of a position.
@@ -27,7 +29,9 @@ type Movement struct {
 	Kind         MovementKind
 	From, To     int64 // the two committed offsets
 	FromMs, ToMs int64 // the times of their records, or -1
-	// DeletedTo is the end of the deleted offsets that the position passed. It is 0 for WentBack.
+	// ExpiredMs is the time of the tombstone. It is for Expired.
+	ExpiredMs int64
+	// DeletedTo is the end of the deleted offsets that the position passed. It is 0 for WentBack and Expired.
 	DeletedTo int64
 	// Deletion is nil unless a server log reports the deletion.
 	Deletion *model.Deletion
@@ -72,10 +76,16 @@ type follower struct {
 	Movements
 	group  string
 	starts []logStart
+	// createdMs is when the newest topic of this name was created, or 0. Deleting a topic deletes its positions too.
+	createdMs int64
+	// onlyExpiries is set if nobody has asked for the group.
+	onlyExpiries bool
 
 	hasPosition bool
 	offset, ms  int64
 	topicID     wire.UUID
+	isExpired   bool // offset is the position before a tombstone
+	expiredMs   int64
 	largestStep int64 // forwards
 }
 
@@ -83,10 +93,22 @@ type follower struct {
 func (f *follower) follow(r *commitRow, topicID wire.UUID, joinedMs int64) {
 	recreated := !topicID.IsZero() && !f.topicID.IsZero() && topicID != f.topicID
 	hasPosition := !r.deleted && r.offset >= 0
-	if f.hasPosition && hasPosition && !recreated {
-		f.compare(Movement{From: f.offset, To: r.offset, FromMs: f.ms, ToMs: r.atMs}, joinedMs)
+	m := Movement{From: f.offset, To: r.offset, FromMs: f.ms, ToMs: r.atMs}
+	switch {
+	case r.deleted:
+		if f.hasPosition {
+			f.isExpired, f.expiredMs = true, r.atMs
+		}
+		f.hasPosition = false
+		return
+	case !hasPosition || recreated:
+	case f.isExpired && f.ms >= f.createdMs:
+		m.Kind, m.ExpiredMs = Expired, f.expiredMs
+		f.add(m)
+	case f.hasPosition && !f.onlyExpiries:
+		f.compare(m, joinedMs)
 	}
-	f.hasPosition = hasPosition
+	f.hasPosition, f.isExpired = hasPosition, false
 	f.offset = r.offset
 	f.ms = r.atMs
 	if !topicID.IsZero() {
@@ -128,23 +150,19 @@ func (f *follower) compare(m Movement, joinedMs int64) {
 	}
 }
 
-// follow passes a commit that has taken effect to the follower of its position, if the query asks for its group.
+// follow passes a commit that has taken effect to the follower of its position. Without a query for its group, a position
+// is followed only from its first tombstone on.
 func (c *groupCollector) follow(r *commitRow) {
-	if c.query.Follows == nil {
-		return
-	}
-	s := c.g.store
 	f, known := c.followers[r.key]
-	if known && f == nil {
+	isUnasked := c.query.Follows == nil && !known
+	if (known && f == nil) || (isUnasked && !(r.deleted && c.query.Counts)) {
 		return // most commits are of groups that nobody asked for, and need not wait for the lock
 	}
+	s := c.g.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !known {
-		key := s.keys[r.key]
-		if group := s.text(key.group); c.query.Follows(group) {
-			f = &follower{group: group, starts: c.starts.of(c.p.Cluster, s.text(key.topic), key.partition)}
-		}
+		f = c.newFollower(r.key)
 		c.followers[r.key] = f
 	}
 	if f == nil {
@@ -155,6 +173,28 @@ func (c *groupCollector) follow(r *commitRow) {
 		joinedMs = state.joinedMs
 	}
 	f.follow(r, s.ids[r.id], joinedMs)
+}
+
+// newFollower returns nil for a group that the query leaves out. The caller holds the lock of the store.
+func (c *groupCollector) newFollower(id uint32) *follower {
+	s := c.g.store
+	key := s.keys[id]
+	topic := s.text(key.topic)
+	f := &follower{group: s.text(key.group), onlyExpiries: c.query.Follows == nil}
+	switch {
+	case f.onlyExpiries:
+		if last, found := c.position(id); found {
+			f.follow(&last, s.ids[last.id], 0)
+		}
+	case c.query.Follows(f.group):
+		f.starts = c.starts.of(c.p.Cluster, topic, key.partition)
+	default:
+		return nil
+	}
+	if state := c.p.Cluster.State; state != nil && len(state.TopicByName(topic)) > 1 {
+		f.createdMs = lists.Last(state.TopicByName(topic)).CreatedMs
+	}
+	return f
 }
 
 // fewMarkers is the longest run of offsets that transaction markers are taken to explain.
@@ -170,6 +210,9 @@ func (r *Readers) placeMovements(group string, list []Movement) {
 	for m := range lists.Pointers(list) {
 		if m.Kind == WentBack {
 			m.Lost = r.lostBefore(group, m)
+			continue
+		}
+		if m.Kind == Expired {
 			continue
 		}
 		m.Readable = max(0, m.To-max(m.DeletedTo, leader.Log.LogStartOffset))
@@ -221,10 +264,21 @@ func (c *groupCollector) keepHistories() {
 // Commits counts the group's records of committed offsets that compaction has left. It needs GroupQuery.Counts.
 func (v *GroupView) Commits() int64 { return v.list.groups.commitCounts[groupID{v.Cluster, v.Group}] }
 
-// Moved counts the positions that have a movement of a kind. It needs GroupQuery.Follows.
+// Moved counts the positions that have a movement of a kind. Only Expired needs no GroupQuery.Follows.
 func (v *GroupView) Moved(kind MovementKind) (n int) {
 	for _, x := range v.list.placed[v.from:v.to] {
 		if !x.row.deleted && v.list.groups.movements[x.row.key].Has(kind) {
+			n++
+		}
+	}
+	return n
+}
+
+// MayHaveSkippedAtExpiry counts the positions of a group that was asked for which were further after an expiry than before.
+func (v *GroupView) MayHaveSkippedAtExpiry() (n int) {
+	isAhead := func(m Movement) bool { return m.Kind == Expired && m.To > m.From }
+	for _, x := range v.list.placed[v.from:v.to] {
+		if v.list.groups.isFollowed && !x.row.deleted && slices.ContainsFunc(v.list.groups.movements[x.row.key].List, isAhead) {
 			n++
 		}
 	}

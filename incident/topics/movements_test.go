@@ -23,7 +23,8 @@ func TestMovements(t *testing.T) {
 		"away while retention shrank": {lowered, []commit{{73, 10, 1}, {370, 70, 60}}, MayHaveJumped},
 		"retention was always so":     {lowered, []commit{{73, 55, 1}, {370, 70, 60}}, ""},
 		"set back":                    {nil, []commit{{400, 10, 1}, {137, 20, 1}}, WentBack},
-		"deleted and committed again": {nil, []commit{{400, 10, 1}, {-1, 15, 1}, {0, 20, 1}}, ""},
+		"deleted and committed again": {nil, []commit{{400, 10, 1}, {-1, 15, 1}, {0, 20, 1}}, Expired},
+		"deleted, and still away":     {nil, []commit{{400, 10, 1}, {-1, 15, 1}}, ""},
 	} {
 		f := follower{starts: c.starts}
 		for _, x := range c.commits {

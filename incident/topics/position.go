@@ -70,6 +70,8 @@ type Meeting struct {
 	// IsUpToClient is set if the group has skipped those offsets only if its client did not check the epoch that it commits.
 	// Most clients do, so the group is named, but only its owner resets it.
 	IsUpToClient bool
+	// ByIndex is set if a damaged .index entry is the cause of that.
+	ByIndex bool
 	// ResetMs is a time whose first record lies at or before GroupPosition.Reset, for tools that cannot reset
 	// a share group to an offset; 0 means the start of the log.
 	ResetMs int64

@@ -14,6 +14,8 @@ type StopCause string
 const (
 	// StopDamage: a batch cannot be read, so the consumer fails there until it is moved past it.
 	StopDamage StopCause = "damaged-batch"
+	// StopIndex: the position is looked up through a damaged .index entry, so the consumer fails or skips the rest of the segment.
+	StopIndex StopCause = "damaged-index"
 	// StopTransaction: a transaction hangs, so a read_committed consumer waits at its first record.
 	StopTransaction StopCause = "hanging-transaction"
 	// StopMinISR means that the ISR is too small for the high watermark to advance.
@@ -42,6 +44,7 @@ const markerWindow = 64
 type obstacles struct {
 	leader  *model.Copy
 	damage  []Stop // by offset
+	entries []badEntry
 	hanging Stop
 	stall   *model.Stall
 	// markersBefore remembers, for an offset, where the run of markers that ends there begins.
@@ -49,12 +52,16 @@ type obstacles struct {
 }
 
 func obstaclesIn(p *model.Partition) *obstacles {
-	o := &obstacles{leader: SurvivingLog(p), stall: p.Stall, markersBefore: map[int64]int64{}}
+	o := &obstacles{leader: SurvivingLog(p), entries: badEntriesIn(p), stall: p.Stall, markersBefore: map[int64]int64{}}
+	last := p.Metadata.Last()
+	hasOneReplica := last != nil && len(last.Replicas) == 1
+	if live := p.ReadableLive(); o.leader == nil && len(live) == 1 && hasOneReplica {
+		o.leader = live[0] // the only replica leads once it has started
+	}
 	leader := o.leader
 	if leader == nil || !p.Ruling.Judged {
 		return o
 	}
-	last := p.Metadata.Last()
 	more := last != nil && len(last.Replicas) > len(p.ReadableLive())
 	for _, a := range leader.Log.Anomalies.Kept {
 		if slices.Contains(model.UnreadableKinds, a.Kind) && a.From >= 0 && a.From < a.To && a.From < leader.Log.LogEndOffset {
@@ -96,11 +103,18 @@ func intactOn(p *model.Partition, offset int64) model.BrokerRef {
 
 // add notes the first obstacle that a consumer at c runs into, and whether only markers are left to read.
 func (o *obstacles) add(m *Meeting, c *Commit) {
-	if o.leader == nil || m.Kind != InLog || m.Lag <= 0 {
+	if m.Kind != InLog || m.Lag <= 0 {
+		return
+	}
+	entry, isMisled := o.entryFor(c.Offset)
+	if isMisled {
+		m.Stop = Stop{Cause: StopIndex, From: c.Offset, To: entry.segmentEnd}
+	}
+	if o.leader == nil {
 		return
 	}
 	// A share consumer reports a damaged batch, and continues after it.
-	if i := slices.IndexFunc(o.damage, func(s Stop) bool { return s.To > c.Offset }); i >= 0 && !c.Share {
+	if i := slices.IndexFunc(o.damage, func(s Stop) bool { return s.To > c.Offset }); i >= 0 && !c.Share && !isMisled {
 		m.Stop = o.damage[i]
 	}
 	// The commit does not name the isolation level, so only a group that waits there is known to be stopped.

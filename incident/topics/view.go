@@ -379,9 +379,14 @@ func (vs GroupViews) Meet(p *model.Partition) {
 		l.findUnstable(p)
 	}
 	readers, obstacles := l.groups.ReadersOf(p, nil, p.AllLosses()), obstaclesIn(p)
+	var commits []Commit
+	if len(obstacles.entries) > 0 {
+		commits = l.groups.CommitsOf(p)
+	}
 	meet := func(c *Commit) Meeting {
 		m := readers.Meet(c)
 		obstacles.add(&m, c)
+		obstacles.addIndexSkip(&m, c, commits)
 		m.Known = p.OnlyKnownLosses()
 		return m
 	}

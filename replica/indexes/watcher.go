@@ -2,6 +2,7 @@ package indexes
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/dustin/go-humanize"
 
@@ -333,12 +334,38 @@ func (w *Watcher) reportWrong(c *cursor, e entry, kind anomaly.Kind, want string
 	if c == &w.times {
 		offset, got = e.key, fmt.Sprintf("timestamp %d for offset %d", e.val, e.key)
 	}
-	w.log.Anomalies.Add(anomaly.Anomaly{Kind: kind, Segment: w.seg, File: c.file, Position: e.number * c.width, Length: c.width, From: offset, To: block.AddOffset(offset, 1), Epoch: -1,
+	end := block.AddOffset(offset, 1)
+	if c == &w.index {
+		end = max(end, w.servedUpTo(e))
+	}
+	w.log.Anomalies.Add(anomaly.Anomaly{Kind: kind, Segment: w.seg, File: c.file, Position: e.number * c.width, Length: c.width, From: offset, To: end, Epoch: -1,
 		Want: want, Got: got, Detail: fmt.Sprintf("entry %d", e.number)})
 	if c.bad == watch.MaxBadEntries {
 		w.log.NotCompared(w.seg, c.file, e.number*c.width, fmt.Sprintf("the check stopped after %d wrong entries", watch.MaxBadEntries))
 	}
 	return c.bad < watch.MaxBadEntries
+}
+
+// servedUpTo returns the end of the offsets that Kafka looks up through an .index entry, or 0 if that is not known yet.
+func (w *Watcher) servedUpTo(e entry) int64 {
+	c := &w.index
+	if e.number == c.cur.number {
+		_, _ = c.peek() // the next advance reports a failed read
+	}
+	if len(c.chunk) == 0 {
+		return 0
+	}
+	segmentEnd := int64(math.MaxInt64)
+	if w.seg+1 < len(w.log.Segments) {
+		segmentEnd = w.log.Segments[w.seg+1].BaseOffset
+	}
+	switch next := e.number + 1 - c.chunk[0].number; {
+	case 0 <= next && next < int64(len(c.chunk)):
+		return min(c.chunk[next].val, segmentEnd)
+	case e.number+1 == c.shape.Entries && segmentEnd < math.MaxInt64:
+		return segmentEnd
+	}
+	return 0
 }
 
 // checkSpan reports if too many bytes of the .log lie between the previous .index entry and the position to.

@@ -84,7 +84,7 @@ func (t *Groups) Print(w io.Writer) error {
 		say("", "… and "+words.Quantity(n, "more group")+". --full shows all, and --group NAME shows one.")
 	}
 	if n := len(t.Views) - len(order); n > 0 {
-		say("", words.Count(n, "empty group is not shown; --full shows it", "empty groups are not shown; --full shows them"))
+		say("", words.Count(n, "group without offsets is not shown; --full shows it", "groups without offsets are not shown; --full shows them"))
 	}
 	bottom := slices.Concat([]string{""}, t.sources(), []string{page.CheckedLine(t.Scope)})
 	next := t.next()

@@ -101,7 +101,8 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 	add("SKIPS", "will skip records", skips(topics.WillSkip))
 	add("SKIPS", "fell behind retention, which removed unread records", func(m *topics.Meeting) bool { return m.Overtaken })
 	add("SKIPPED", "skipped records", skips(topics.HasSkipped))
-	add("BLOCKED", "cannot read to the end of the log", func(m *topics.Meeting) bool { return m.Stop.Cause != "" })
+	add("SKIPS", "will skip records or fail, because of a damaged index,", func(m *topics.Meeting) bool { return m.Stop.Cause == topics.StopIndex })
+	add("BLOCKED", "cannot read to the end of the log", func(m *topics.Meeting) bool { return m.Stop.Cause != "" && m.Stop.Cause != topics.StopIndex })
 	add("READ LOST", "read lost records", (*topics.Meeting).ReadLost)
 	add("SKIPPED?", "may have skipped records", skips(topics.MayHaveSkipped))
 	if groups, n := t.Where(func(m *topics.Meeting) bool { return m.BeyondShortest }); n > 0 {
@@ -222,13 +223,13 @@ func (t *GroupResult) remarks() (s string) {
 	if n := t.finds(topics.OtherTopic); n > 0 {
 		s += "; " + words.Count(n, "belongs", "belong") + " to a deleted topic of the same name"
 	}
-	return s + t.wentBack()
+	return s + t.wentBack() + t.expiries()
 }
 
 // allClear returns the headline for a run that found no problem. That includes a run in which
 // nothing could be checked.
 func (t *GroupResult) allClear() GroupHeadline {
-	const fits = ": every group can resume where it stopped"
+	fits := ": every group " + words.When(slices.ContainsFunc(t.Views, hasExpiredPosition), "with offsets ") + "can resume where it stopped"
 	what, all, unknown := t.subject(), t.positions(), t.finds(topics.MeetingUnknown)
 	ahead := t.count(func(m *topics.Meeting) bool { return m.Kind == topics.InLog && m.Lag < 0 })
 	switch {

@@ -3,8 +3,10 @@ package narrate
 import (
 	"fmt"
 
+	"kafsck/incident/model"
 	"kafsck/incident/topics"
 	"kafsck/internal/words"
+	"kafsck/verdict/closing"
 )
 
 // moved returns the groups with a movement of a kind, and the number of such positions.
@@ -27,6 +29,17 @@ func (t *GroupResult) jumps() (out []GroupHeadline) {
 	}
 	add(topics.Jumped, "SKIPPED", "skipped")
 	add(topics.MayHaveJumped, "SKIPPED?", "may have skipped")
+	var groups []string
+	positions := 0
+	for _, v := range t.Views {
+		if n := v.MayHaveSkippedAtExpiry(); n > 0 {
+			groups, positions = append(groups, v.Group), positions+n
+		}
+	}
+	if positions > 0 {
+		out = append(out, GroupHeadline{"SKIPPED?", fmt.Sprintf("%s may have skipped or repeated records in %s, after %s offsets had expired or were deleted",
+			words.Some(groups, 3), words.Partitions(positions), words.Plural(len(groups), "its", "their"))})
+	}
 	return out
 }
 
@@ -34,6 +47,33 @@ func (t *GroupResult) jumps() (out []GroupHeadline) {
 func (t *GroupResult) wentBack() string {
 	groups, n := t.moved(topics.WentBack)
 	return words.When(n > 0, "; "+words.Some(groups, 3)+" went back earlier in "+words.Partitions(n))
+}
+
+// expiries is the remark on the groups that have lost their offsets, as far as no headline names them.
+func (t *GroupResult) expiries() string {
+	var gone, back []string
+	for _, v := range t.Views {
+		if v.Moved(topics.Expired) > 0 && v.MayHaveSkippedAtExpiry() == 0 {
+			back = append(back, v.Group)
+		}
+		if !t.Named && hasExpiredPosition(v) {
+			gone = append(gone, v.Group)
+		}
+	}
+	return words.When(len(gone) > 0, "; the offsets of "+words.Count(len(gone), "group", "groups")+" have expired or were deleted ("+words.Some(gone, 3)+")") +
+		words.When(len(back) > 0, "; "+words.Some(back, 3)+" came back after an expiry, and may have skipped or repeated records")
+}
+
+func hasExpiredPosition(v *topics.GroupView) bool {
+	if all, _ := v.Len(); all == v.Live() {
+		return false
+	}
+	for p := range v.Positions() {
+		if p.Deleted && closing.HasTopic([]*model.Cluster{v.Cluster}, p.Topic) {
+			return true
+		}
+	}
+	return false
 }
 
 // explainMovements returns a sentence or two for each movement.
@@ -45,6 +85,11 @@ func explainMovements(moved topics.Movements) (out []string) {
 		when := words.Prefixed(" at ", words.TimeOr(m.ToMs, ""))
 		if m.Kind == topics.WentBack {
 			out = append(out, fmt.Sprintf("The group went back from offset %d to %d%s", m.From, m.To, when)+repeated(m))
+			continue
+		}
+		if m.Kind == topics.Expired {
+			out = append(out, fmt.Sprintf("The group's offset %d expired or was deleted%s, and its next commit was %d%s. ", m.From, words.Prefixed(" at ", words.TimeOr(m.ExpiredMs, "")), m.To, when)+
+				"auto.offset.reset decided where it began, which no file shows. It may have "+words.When(m.To > m.From, "skipped "+words.Offsets(m.From, m.To)+", or ")+"read earlier records again.")
 			continue
 		}
 		text := fmt.Sprintf("The group jumped from offset %d to %d%s. ", m.From, m.To, when)

@@ -59,6 +59,8 @@ func positionEffects(p *topics.GroupPosition) (notes []string) {
 	switch m.Stop.Cause {
 	case topics.StopDamage:
 		notes = append(notes, "stops at damaged "+words.Offsets(m.Stop.From, m.Stop.To))
+	case topics.StopIndex:
+		notes = append(notes, "fails, or skips "+words.Offsets(m.Stop.From, m.Stop.To))
 	case topics.StopTransaction:
 		notes = append(notes, fmt.Sprintf("waits at the hanging transaction at %d", m.Stop.From))
 	case topics.StopMinISR:
@@ -110,6 +112,8 @@ func ExplainPosition(v *topics.GroupView, p *topics.GroupPosition) (out []string
 	switch stop := m.Stop; {
 	case stop.Cause == topics.StopTransaction:
 		out = append(out, "A read_committed consumer gets nothing more until the transaction is ended.")
+	case stop.Cause == topics.StopIndex:
+		out = append(out, "A replica that leads, or may be elected, looks this position up through a damaged .index entry. A consumer then fails, or goes on in the next segment without an error. Repair the index before the group runs.")
 	case stop.Cause == topics.StopMinISR:
 		out = append(out, "The partition has fewer in-sync replicas than min.insync.replicas. Since Kafka 3.7, consumers then get no new record until another replica has caught up.")
 	case stop.IntactOn.Name != "":
@@ -162,6 +166,8 @@ func skipOutcome(p *topics.GroupPosition) string {
 	switch m := &p.Meeting; {
 	case m.Skip == topics.NoSkip || m.Kind == topics.CommitLost || m.Kind == topics.LostEpoch:
 		return ""
+	case m.ByIndex:
+		return "The group stood at a damaged .index entry, and its next commit is in a later segment. A repair does not bring it back, so reset it afterwards."
 	case m.Skip == topics.ClientDecides:
 		return "A Java client since 2.3 notices the truncation and goes back, or fails with LogTruncationException if auto.offset.reset is none. Other clients can skip the new records at these offsets."
 	case m.IsUpToClient:

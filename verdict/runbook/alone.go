@@ -40,6 +40,7 @@ func (r *runbook) repairByOneCommand(more ...model.BrokerRef) {
 	} else {
 		s.GoOn("It shows the plan, and asks before it changes anything.")
 	}
+	s.GoOn(r.skipWarning())
 	if RepairsInPlace && !r.Metadata.LoneCopy {
 		s.Instead = []steps.Alternative{{Text: "Or, if these are copies, plan a patch for the original:", Command: plan}}
 	}

@@ -258,7 +258,7 @@ func (r *facts) repairsWithCluster(b model.BrokerRef) bool {
 
 func (r *runbook) repairWithCluster(b model.BrokerRef) {
 	s := r.add(steps.Plan, "plan the repair", []model.BrokerRef{b}, "Prepare the start.")
-	s.GoOn("It shows one plan, and asks before it repairs a file or moves a log aside.")
+	s.GoOn("It shows one plan, and asks before it repairs a file or moves a log aside.").GoOn(r.skipWarning())
 	s.Command = r.goOn("repair")
 	s.Continues = true
 }

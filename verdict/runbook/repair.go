@@ -123,6 +123,12 @@ func (r *runbook) stopForExtension() (ends bool) {
 	return r.copyAndRunAgain("--down", words.Join(ids(x.Running), ","))
 }
 
+// skipWarning is for the step that repairs an index beside intact segments. Afterwards, nothing shows who has skipped records.
+func (r *facts) skipWarning() string {
+	hint := &r.restart.Plan
+	return words.When(hint.Skips && !hint.Logs, "No repair brings back a consumer that has skipped records at the damaged index, so run kafsck groups first.")
+}
+
 // plan adds the steps that make a plan and apply it. The plan itself prints the command that applies it.
 func (r *runbook) plan(flags []string) {
 	hint, brokers, file := &r.restart.Plan, r.repaired(), r.Out(planFile)
@@ -144,6 +150,7 @@ func (r *runbook) plan(flags []string) {
 	s := r.add(steps.Plan, "plan the repair", planned, "%s", text)
 	s.Command, s.Continues = r.goOn("repair", slices.Concat([]string{"plan"}, flags, []string{"--out", file})...), true
 	s.Task = &task.Run{Verb: task.Plan, Flags: slices.Concat(flags, []string{"--out", file})}
+	s.GoOn(r.skipWarning())
 	if hint.Salvage && r.Planned == nil {
 		s.Instead = []steps.Alternative{{Text: "Or combine several damaged replicas into one log:", Command: r.Again("salvage")}}
 	}
