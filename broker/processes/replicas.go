@@ -7,6 +7,7 @@ import (
 	"kafsck/broker/clusterstate"
 	"kafsck/format/kraft"
 	"kafsck/internal/lists"
+	"kafsck/internal/wire"
 )
 
 // sameBatchMs is how long before a registration the controller writes its partition changes.
@@ -63,8 +64,19 @@ func (r Replicas) byELR(run *Run) (ending Ending, known bool) {
 	for ; i > 0 && changes[i].TimeMs >= run.Replaced.TimeMs-sameBatchMs && !changes[i].FromSnapshot; i-- {
 		hasLeft := slices.Contains(changes[i-1].ELR, run.Broker) && !slices.Contains(changes[i].ELR, run.Broker)
 		if hasLeft && changes[i].Leader < 0 {
-			return Crashed, true
+			return Crashed, !run.ShutDown() || !r.returnedWithNewDisk(run)
 		}
 	}
 	return Unknown, false
+}
+
+// returnedWithNewDisk reports whether the next process has registered a further log directory. That has no marker of a clean
+// shutdown, so the broker reports none (LogManager.readBrokerEpochFromCleanShutdownFiles).
+func (r Replicas) returnedWithNewDisk(run *Run) bool {
+	events := r.State.Brokers[run.Broker].Events
+	next := slices.IndexFunc(events, func(e kraft.BrokerEvent) bool { return e.Offset == run.Replaced.Offset })
+	if next <= 0 || len(events[next-1].LogDirs) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(events[next].LogDirs, func(id wire.UUID) bool { return !slices.Contains(events[next-1].LogDirs, id) })
 }

@@ -54,6 +54,8 @@ type Replica struct {
 	// keyless counts the records without a key among those that were read for Compactable.
 	keyless    int64
 	recordsErr error
+	// tombstones counts those that are past their delete horizon, if they were read.
+	tombstones int64
 }
 
 var errIncomplete = errors.New("the directory could not be listed completely, so kafsck cannot say what is due for deletion")
@@ -112,6 +114,9 @@ func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err
 	x.Held = x.isFault(opt.AtMs)
 	if opt.Records && c.Compact {
 		x.Compactable, x.recordsErr = x.readCompactable(ctx, opt.AtMs)
+	}
+	if x.mayCountTombstones(opt) && x.recordsErr == nil {
+		x.recordsErr = x.countTombstones(ctx, opt.AtMs)
 	}
 	return nil
 }

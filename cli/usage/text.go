@@ -297,6 +297,9 @@ func (p *printer) whyKept(b *narrate.Blocks, limit int) {
 		b.Text(0, "Why the oldest segments stay (kafsck explain REASON):")
 		b.List(items, limit, "… and %s more (--full)")
 	}
+	if remark := tombstoneRemark(p.Replicas); remark != "" {
+		b.Text(2, "%s", remark)
+	}
 }
 
 func (p *printer) ways(b *narrate.Blocks, limit int) {

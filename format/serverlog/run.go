@@ -30,6 +30,9 @@ type Run struct {
 	// Interrupted counts the latest starts that were stopped while they loaded the logs. Loading is where the last began that.
 	Interrupted int
 	Loading     *Entry
+	// CutShort is set if the last shutdown began, at ShutdownMs, and did not finish. StartedSince is set if a start has followed.
+	CutShort, StartedSince bool
+	ShutdownMs             int64
 	// Remarks are the other messages that an excerpt may be about, the latest first. An entire log has none, because
 	// healthy brokers write warnings too.
 	Remarks []Entry
@@ -91,6 +94,9 @@ func LastRun(files ...*File) (run Run) {
 		run.Remarks = files[0].remarks()
 	}
 	run.Interrupted, run.Loading = interruptedStarts(entries)
+	if oneBroker {
+		run.judgeShutdown(files)
+	}
 	if run.Failure != nil {
 		run.Errors = errorsUpTo(entries[:failedAt+1], run.WasUp)
 		run.ErrorsBefore = len(run.Errors) - 1
@@ -103,6 +109,32 @@ func LastRun(files ...*File) (run Run) {
 	}
 	run.Errors = errorsUpTo(entries, false)
 	return run
+}
+
+// judgeShutdown finds out whether the last shutdown of a node that had started came to its end. Only a broker logs that end.
+func (run *Run) judgeShutdown(files []*File) {
+	var events []Event
+	for _, f := range files {
+		events = append(events, lists.Filter(f.Events, func(e Event) bool {
+			return slices.Contains([]Kind{Stopping, Stopped, CleanStart, UncleanStart}, e.Kind)
+		})...)
+	}
+	lists.SortStableBy(events, func(e Event) int64 { return e.TimeMs })
+	isBroker := false
+	for _, e := range events {
+		switch e.Kind {
+		case Stopping:
+			if isBroker {
+				run.CutShort, run.StartedSince, run.ShutdownMs = true, false, e.TimeMs
+			}
+		case Stopped: // the controller of a combined node begins its shutdown after that
+			run.CutShort, isBroker = false, false
+		case CleanStart:
+			run.CutShort, isBroker = false, true
+		case UncleanStart:
+			run.StartedSince, isBroker = true, true
+		}
+	}
 }
 
 // earlierStart returns the index of the last successful start but one, or -1. It bounds the last run in a log that does

@@ -145,6 +145,10 @@ func (x FailedStart) summaryWithoutFailure() string {
 		return x.interruptions() + ", and none has finished since"
 	case x.discarded != "":
 		return "the node has " + x.discarded + ", although its last start finished" + errors
+	case x.Up && x.CutShort:
+		return "the last shutdown began" + words.Prefixed(" at ", words.TimeOr(x.ShutdownMs, "")) + " and did not finish" +
+			words.If(x.StartedSince, ", so the next start had to recover the logs", " in this log") +
+			". The usual cause is the time limit of systemd (TimeoutStopSec) or Kubernetes (terminationGracePeriodSeconds). A log does not show whether the files are intact" + errors
 	case x.Up:
 		return "the last start succeeded, but a log does not show whether the files are intact" + errors
 	case x.Begun:
