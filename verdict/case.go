@@ -191,8 +191,8 @@ func (c *Case) addLosses(p *model.Partition) {
 			wasTruncated := l.Basis == "trace" && l.Cause != model.CauseDamage && l.Cause != model.CauseLostDisks
 			c.UnknownEnd = c.UnknownEnd || (wasTruncated && l.To == nil)
 			c.faults.add(p, l)
-			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
 		}
+		c.events.AddPart(p, part)
 	}
 }
 
@@ -287,6 +287,12 @@ func (c *Case) Missing() Totals {
 
 // Events returns the causes of the losses, the greatest loss first.
 func (c *Case) Events() []Event { return c.completed(c.events.List()) }
+
+// OtherElections returns the unclean elections that are not among Events, because no loss is known from them.
+func (c *Case) OtherElections() []Event {
+	events := c.Events()
+	return lists.Without(UncleanElections(c), func(e Event) bool { return slices.ContainsFunc(events, e.Overlaps) })
+}
 
 // UncleanElections returns all unclean elections, with or without a loss.
 func UncleanElections(c *Case) []Event { return c.takeovers.List() }

@@ -55,6 +55,13 @@ func (e *Events) Add(cluster *model.Cluster, topic, partition, cause string, ele
 	e.entries = append(e.entries, eventEntry{x, partition})
 }
 
+// AddPart records the causes of some losses of a partition.
+func (e *Events) AddPart(p *model.Partition, part Part) {
+	for _, x := range part.ByElection(p) {
+		e.Add(p.Cluster, p.Topic, p.Name, x.Losses[0].Cause, x.Losses[0].Election, x.Losses...)
+	}
+}
+
 // addUnjudged records the latest unclean election of a partition, if it passed over a replica among the inputs and
 // the new leader's log is missing.
 func (e *Events) addUnjudged(p *model.Partition) {

@@ -65,7 +65,7 @@ func (d *Document) happened() (text []string) {
 		}
 	}
 	for _, e := range events {
-		text = append(text, cause(&e))
+		text = append(text, causeAmong(events, &e))
 	}
 	// If an election has an unknown outcome, it is the event to report. The statements would only repeat it for each
 	// partition.
@@ -114,6 +114,11 @@ func cause(e *verdict.Event) string {
 	}
 	return "Records went missing in " + words.Partitions(e.Partitions) + ". " +
 		sentence(words.If(e.Cause == model.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
+}
+
+// causeAmong adds what an event has cost, unless it is the only one.
+func causeAmong(events []verdict.Event, e *verdict.Event) string {
+	return cause(e) + words.When(len(events) > 1, " "+sentence(narrate.Cost(e)))
 }
 
 // lostAndKnown describes the new losses, followed by those that the --known files list.

@@ -152,7 +152,7 @@ func (d *Document) history(first *view) (text []string) {
 	events := slices.Concat(v.Events(), d.later.Events())
 	for _, e := range events {
 		if e.Cause != model.CauseCrash {
-			byTime[e.ToMs] = append(byTime[e.ToMs], cause(&e))
+			byTime[e.ToMs] = append(byTime[e.ToMs], causeAmong(events, &e))
 		}
 	}
 	firstCrashes := v.Crashes.List()

@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,7 +26,11 @@ type LossRow struct {
 
 // LossRowOf joins the losses of a part.
 func LossRowOf(part verdict.Part) LossRow {
-	r := LossRow{Class: part.Class, Totals: part.Totals, ranges: LostRanges(part.Losses).ranges}
+	r := LossRow{Class: part.Class, Totals: part.Totals}
+	for _, l := range part.Losses {
+		l.From = cmp.Or(l.UncountedFrom, l.From)
+		r.ranges = appendRange(r.ranges, rangeOf(&l))
+	}
 	r.FirstMs, r.LastMs = timeSpan(part.Losses)
 	r.WithAll, r.WithSome = splitHolders(part.Losses)
 	return r

@@ -53,15 +53,18 @@ func RangesOf(losses []model.Loss, grades ...commitment.Grade) lossRanges {
 		if l.To == nil && slices.ContainsFunc(losses, func(o model.Loss) bool { return isLaterLoss(&o, l) }) {
 			continue // "and above" would include all that the log has between the two
 		}
-		r := rangeOf(l)
-		// Adjacent losses are joined. Overlapping ones are different records at the same offsets.
-		if n := len(s.ranges); n > 0 && r.from >= 0 && s.ranges[n-1].to == r.from {
-			s.ranges[n-1].to = r.to
-		} else {
-			s.ranges = lists.AppendNew(s.ranges, r)
-		}
+		s.ranges = appendRange(s.ranges, rangeOf(l))
 	}
 	return s
+}
+
+// appendRange joins adjacent ranges. Overlapping ones are different records at the same offsets.
+func appendRange(ranges []lostRange, r lostRange) []lostRange {
+	if last := lists.LastOrNil(ranges); last != nil && r.from >= 0 && last.to == r.from {
+		last.to = r.to
+		return ranges
+	}
+	return lists.AppendNew(ranges, r)
 }
 
 // LostRanges returns the offset ranges that count as lost, with the offsets below them that could not be counted.

@@ -6,23 +6,22 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/verdict"
 )
 
 // LossSummary returns the rows below the headline for a class of missing records, most important first. They name at
-// most the given number of causes, and omit the events in reported.
+// most the given number of causes, and omit an only cause that is in reported.
 func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, causes int) (rows Lines) {
 	rows.Add("topics", worstTopics(v, k))
 	if k < verdict.MaybeLost {
 		rows.Add("recoverable", RecoverableProse(*v.Totals(k)))
 		return rows
 	}
-	for _, e := range v.Events() {
-		if len(rows) <= causes && !slices.ContainsFunc(reported, e.Same) {
-			rows.Add("cause", EventProse(&e))
-		}
+	if events := v.Events(); len(events) != 1 || !slices.ContainsFunc(reported, events[0].Same) {
+		rows = append(rows, CauseRows(events, causes)...)
 	}
 	rows.Add("recoverable", RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
 	if before, onsetMs := v.GoneBefore(); before.Partitions > 0 {
@@ -36,7 +35,31 @@ func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, cau
 	}
 	rows.Add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers, 5)))
 	rows.Add("plus", v.Gone.Apart())
+	if !v.Known.Any() && v.Closing == nil { // those may be of earlier incidents
+		for _, e := range lists.Head(v.OtherElections(), causes) {
+			rows.Add("election", EventProse(&e)+": "+words.If(v.LeftOut > 0 || v.Crashes.Open(), unknownCost, "no loss is known from it"))
+		}
+	}
 	return rows
+}
+
+const unknownCost = "its cost is unknown"
+
+// CauseRows returns a row for each event, up to a limit. If there are several, each row says what its event has cost.
+func CauseRows(events []verdict.Event, limit int) (rows Lines) {
+	for i, e := range events {
+		if i == limit && len(events) > limit+1 {
+			rows.Add("cause", "… and "+words.Comma(len(events)-i)+" more (--full shows all)")
+			break
+		}
+		rows.Add("cause", EventProse(&e)+words.When(len(events) > 1, ": "+Cost(&e)))
+	}
+	return rows
+}
+
+// Cost says how many records an event has taken.
+func Cost(e *verdict.Event) string {
+	return words.If(e.Totals.Lost().All() == 0, unknownCost, "it cost "+e.Totals.Lost().Phrase(""))
 }
 
 // replayAdvice names the topics whose producers have to send records again, unless another disk may still have them.
