@@ -123,7 +123,7 @@ func checkOutput(s *session, q shard.Question) verbOutput {
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		text: func() (func(*model.Partition), func() error) {
-			t := &diagnosis.Check{Paths: s.paths, Scope: &s.scope, Level: q.Level}
+			t := &diagnosis.Check{Paths: s.paths, Scope: &s.scope, Level: q.Level, Files: s.req.NamedFiles}
 			t.Notes(s.c.Notes)
 			t.Errors(s.errors())
 			t.Findings("", s.findings)

@@ -97,6 +97,8 @@ func runHistory(ctx context.Context, a *console.App, r *request.Request, o *hist
 	switch {
 	case o.csv && a.JSON:
 		return exit.Usagef("--csv and --json cannot be combined")
+	case o.csv && o.churn:
+		return exit.Usagef("--csv prints the timeline, and has no counts of --churn").Hint("--json has them, in the lines of type churn")
 	case o.times != "" && o.from+o.to != "":
 		return exit.Usagef("--times cannot be combined with --from or --to")
 	case o.limit < 0:

@@ -319,11 +319,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		if guide.Case.Asked.Survey != nil { // the start is known to complete those logs
 			guide.Done.NotDone = lists.Without(guide.Done.NotDone, func(left plan.NotDone) bool { return slices.Contains(needless, left.ID) })
 		}
-		for i, left := range guide.Done.NotDone {
-			if slices.Contains(needless, left.ID) {
-				guide.Done.NotDone[i].Why = "that part of the log is fetched again instead, from the leader"
-			}
-		}
+		explainNotDone(guide.Done, offered, needless)
 		offered = slices.DeleteFunc(offered, (*plan.Action).Carried)
 	}
 	if len(offered)+withheld+p.Findings() > 0 {
@@ -342,6 +338,23 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		a.Fail(exit.Incomplete)
 	}
 	return x.print(ctx, work, p, guide.Done, words.When(len(p.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
+}
+
+// explainNotDone gives the true reason for the actions that were never offered.
+func explainNotDone(done *plan.Done, offered []*plan.Action, needless []string) {
+	isOffered := map[string]bool{}
+	for _, a := range offered {
+		isOffered[a.ID] = true
+	}
+	for left := range lists.Pointers(done.NotDone) {
+		isInPlan := slices.ContainsFunc(done.Plan.Actions, func(a plan.Action) bool { return a.ID == left.ID })
+		switch {
+		case slices.Contains(needless, left.ID):
+			left.Why = "that part of the log is fetched again instead, from the leader"
+		case isInPlan && !isOffered[left.ID]:
+			left.Why = "the replicas must first be compared, and their records kept"
+		}
+	}
 }
 
 // agrees asks for the offered actions, and reports whether any is to be applied. Those that need confirmation get a

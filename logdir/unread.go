@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"kafsck/format/archive"
 	"kafsck/internal/lazy"
+	"kafsck/internal/visible"
 )
 
 // This file holds the rule for what discovery does not use: a PATH, and anything that may hold a
@@ -43,7 +45,7 @@ func (d *discovery) checkUnused(f *folder, e *entry) {
 	}
 	if c := d.inspect(f, e); c.segment {
 		if !d.redundant(f, e) {
-			d.leaveOut(f, e.name, strayRecords(e.name, c))
+			d.leaveOut(f, e.name, strayRecords(e.name, cmp.Or(f.in.hostPath(f.nameOf(e.name)), f.shownOf(e.name)), c))
 		}
 	} else if holds, err := d.holdsRecords(f, e, 0); err != nil {
 		d.leaveOut(f, e.name, plainError(err))
@@ -52,12 +54,13 @@ func (d *discovery) checkUnused(f *folder, e *entry) {
 	}
 }
 
-func strayRecords(name string, c content) error {
+func strayRecords(name, path string, c content) error {
 	what := "holds records"
 	if c.compressed {
 		what = "holds compressed records"
 	}
-	return fmt.Errorf("%s, but a broker ignores this file name; kafsck dump shows the contents. If they belong in the log, restore the file as %020d.log; otherwise move it away", what, baseOf(name, c))
+	return fmt.Errorf("%s, but a broker ignores this file name. If they belong in the log, restore the file as %020d.log; otherwise move it away. To see them: %s",
+		what, baseOf(name, c), visible.Command("kafsck", "dump", path))
 }
 
 // holdsRecords searches a directory or an archive for a segment that is not empty.

@@ -49,6 +49,7 @@ func (r *Request) resolveFiles(a *console.App) (err error) {
 	var onlyNodeFiles bool
 	typed := r.Paths
 	r.Paths, onlyNodeFiles = finder.Directories(r.Paths, rule)
+	r.NamedFiles = slices.DeleteFunc(slices.Clone(typed), func(path string) bool { return slices.Contains(r.Paths, path) })
 	if rule == place.AllSegments {
 		r.SegmentsOf = finder.ReplacedSegments(typed, r.Paths)
 	}

@@ -30,6 +30,8 @@ type Request struct {
 	Paths []string
 	// SegmentsOf are the real paths of the partition directories that have replaced their files among the Paths.
 	SegmentsOf []string
+	// NamedFiles are the files among the typed PATHs that their directories have replaced.
+	NamedFiles []string
 	properties listedDirs
 	// Folder is the folder of the incident, or nil. Open sets it.
 	Folder *folder.Run

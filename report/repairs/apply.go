@@ -49,16 +49,24 @@ func (t *Applied) Print(w io.Writer) error {
 	} else {
 		out.Add(t.details()...)
 	}
+	var notDone lists.Groups[string, string]
 	for _, x := range d.NotDone {
-		out.Row(2, "not done", x.ID+": "+x.Why)
+		notDone.Add(x.Why, x.ID)
+	}
+	for why, ids := range notDone.All {
+		out.Row(2, "not done", words.Some(ids, page.FoldedRows)+": "+why)
 	}
 	for _, s := range d.Starts {
 		if !s.OK {
 			out.Row(2, "start", "of "+strings.Join(s.Roots, ", ")+" fails: "+s.Why)
 		}
 	}
-	for _, note := range d.Notes {
-		out.Row(2, "note", note)
+	if t.Brief {
+		out.Add(page.LabelRows("note", d.Notes, page.FewPartitions, "repair.json")...)
+	} else {
+		for _, note := range d.Notes {
+			out.Row(2, "note", note)
+		}
 	}
 	if t.Remaining == nil {
 		out.Add(warnings(d.Plan)...)

@@ -92,7 +92,9 @@ func whyDamaged(cause absence.Cause) string {
 }
 
 func whyLost(l *model.Loss) string {
-	text := "The cause: " + cmp.Or(Causes[l.Cause], l.Cause) + electedAt(l) + "."
+	// One log is judged as if it led, whichever broker does.
+	ofAnyLog := map[string]string{model.CauseDamage: "the batches at these offsets are damaged", model.CauseMissingRange: "the log has a gap there"}
+	text := "The cause: " + cmp.Or(ofAnyLog[l.Cause], Causes[l.Cause], l.Cause) + electedAt(l) + "."
 	if len(l.HeldBy) > 0 {
 		text += " The records are still on " + Brokers(l.HeldBy) + "."
 	}

@@ -3,6 +3,7 @@ package runbook
 import (
 	"slices"
 
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/decision"
 	"kafsck/internal/lists"
@@ -28,6 +29,22 @@ func newFacts(s State) *facts {
 	}
 	s.Nodes = s.Nodes.WithStopped(s.Case.Restart.Stopped)
 	return &facts{State: s, restart: &s.Case.Restart}
+}
+
+// withoutRepaired leaves out the optional repairs that this run has made, because its verdict is from before them.
+func withoutRepaired(x verdict.Restart, done *plan.Done) *verdict.Restart {
+	rest := lists.Without(x.Unrepaired, func(f finding.Finding) bool {
+		return slices.ContainsFunc(done.Plan.Actions, func(a plan.Action) bool {
+			return a.Partition == f.At.Partition && slices.Contains(a.Findings, string(f.Code)) && slices.Contains(done.Carried, a.ID)
+		})
+	})
+	if len(rest) == 0 {
+		x.UnrepairedCount = 0
+	} else {
+		x.UnrepairedCount -= len(x.Unrepaired) - len(rest)
+	}
+	x.Unrepaired = rest
+	return &x
 }
 
 // waitsForStart reports whether the operator has stated a broker to be down, or one is down although the steps have begun.

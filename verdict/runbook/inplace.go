@@ -46,6 +46,9 @@ func (x *InPlace) newRunbook() *runbook {
 	if x.facts == nil {
 		x.facts = newFacts(x.State)
 		x.facts.inPlace = x
+		if x.Done != nil {
+			x.facts.restart = withoutRepaired(*x.facts.restart, x.Done)
+		}
 	}
 	return &runbook{facts: x.facts, wait: x.Wait}
 }
