@@ -95,7 +95,12 @@ func chooseShapes(h *historytest.History, t *trial, wanted string) []historytest
 	if hasRepeats(t.script) {
 		last = []historytest.Shape{lostExport, repairedEpochs, closedLoop}
 	}
+	if h.IsHealthy() {
+		last = append(last, copiedTwice)
+	}
 	switch {
+	case wanted == string(copiedTwice) && !h.IsHealthy():
+		return nil
 	case wanted == "one" && isAsking(t.script): // Its loop judges the answers.
 		return []historytest.Shape{closedLoop}
 	case wanted == "one" && len(others) > 0:

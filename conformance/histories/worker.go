@@ -113,6 +113,8 @@ func (w *worker) checkShape(h *historytest.History, shape historytest.Shape) (hi
 		return h.CheckExport()
 	case repairedEpochs:
 		return checkRepairedEpochs(h)
+	case copiedTwice:
+		return w.checkCopiedTwice(h)
 	case closedLoop:
 		return w.checkLoop(h)
 	}
