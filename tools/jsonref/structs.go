@@ -14,10 +14,10 @@ import (
 )
 
 // loadLines returns the schema of each line type. A line is a struct literal in report, jsonline
-// or cli whose "type" field is a constant, or one of the two documents of package repair.
+// or cli whose "type" field is a constant, or one of the two documents of package plan.
 func loadLines() (map[string]*schema, error) {
 	mode := packages.NeedName | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo
-	loaded, err := packages.Load(&packages.Config{Mode: mode}, "./report/...", "./report/jsonline", "./cli", "./cli/explain", "./cli/usage", "./repair")
+	loaded, err := packages.Load(&packages.Config{Mode: mode}, "./report/...", "./report/jsonline", "./cli", "./cli/explain", "./cli/usage", "./repair/plan")
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func loadLines() (map[string]*schema, error) {
 	}
 	lines := map[string]*schema{}
 	for _, p := range loaded {
-		if p.Name == "repair" {
+		if p.Name == "plan" {
 			lines["repair-plan"] = schemaOf(p.Types.Scope().Lookup("Plan").Type())
 			lines["repair"] = schemaOf(p.Types.Scope().Lookup("Done").Type())
 			continue
