@@ -40,7 +40,6 @@ func (l *lostOffsets) String() string {
 func offsetsInJSON(t *testing.T, dir string) map[string]*lostOffsets {
 	_, text := run("loss", "--json", dir)
 	all := map[string]*lostOffsets{}
-	lastProved := map[string]int64{}
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, `{"type":"loss"`) {
 			continue
@@ -68,13 +67,7 @@ func offsetsInJSON(t *testing.T, dir string) map[string]*lostOffsets {
 			x.open = append(x.open, *l.From)
 		default:
 			x.closed = append(x.closed, replica.Span{From: *l.From, To: *l.To})
-			if l.Committed == "yes" {
-				lastProved[l.Partition] = max(lastProved[l.Partition], *l.From)
-			}
 		}
-	}
-	for name, x := range all { // No view says "and above" before a later loss.
-		x.open = slices.DeleteFunc(x.open, func(from int64) bool { return from < lastProved[name] })
 	}
 	return all
 }
@@ -121,6 +114,10 @@ func checkSameOffsets(t *testing.T, dir string) {
 		others, _ := strconv.ParseInt(row[8], 10, 64)
 		got[name].records += records + others
 		ranges := got[name].addRow(row[4])
+		hasOtherCause := func(other []string) bool { return other[0]+"-"+other[1] == name && !slices.Equal(other[13:], row[13:]) }
+		if slices.ContainsFunc(rows, hasOtherCause) {
+			continue // The table and the browser join the rows of several elections.
+		}
 		count := words.When(records > 0, words.When(row[9] == "about", "~")+words.Comma(records))
 		if cells := browser[name]; isWorst && (!strings.HasPrefix(cells[0], count) || cells[1] != strings.Join(ranges, ", ")) {
 			t.Errorf("the CSV has %q, the browser %q", row, cells)
