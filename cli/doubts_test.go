@@ -116,5 +116,5 @@ func TestTailOfAFailoverInABackupIsNoProblem(t *testing.T) {
 	must(t, os.RemoveAll(disks+"/broker-1/orders-0"))
 	rename(t, earlier+"/broker-2/orders-0", disks+"/broker-1/orders-0")
 	expectProse(t, "verdict", disks, 0, "^OK", "offsets 20–24")
-	expectProse(t, "diff", disks, 1, "forks at offset 20")
+	expectProse(t, "diff", disks, 1, "replaced offsets 20–24", "perhaps committed")
 }

@@ -305,7 +305,7 @@ func MarkGuessedLosses(p *model.Partition) {
 	mayHaveOthers := len(p.Live()) == 1 && p.Cluster.State == nil && !p.Cluster.IsAlone() && len(p.Cluster.Dead) == 0
 	for l := range lists.Pointers(p.Losses) {
 		isHeldByRival := slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool {
-			holds := slices.ContainsFunc(l.Copies, func(x model.CopyRef) bool { return x.Broker == c.Broker && x.State == replica.Live })
+			holds := slices.Contains(l.Copies, c.Ref())
 			return holds && c != leader && c.Log.LatestEpoch() >= leader.Log.LatestEpoch()
 		})
 		isOnlyOwn := mayHaveOthers && len(l.Copies) == 0 && l.Election == nil
