@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 )
 
@@ -44,7 +45,13 @@ func (x *run) refuseIfWritten(ctx context.Context, dirs []string) error {
 
 // checkpointedAt returns when the high watermarks of a log directory were written, or the zero time.
 func checkpointedAt(dir string) time.Time {
-	info, err := os.Stat(filepath.Join(dir, watermarkFile))
+	// NFS answers a stat from its cache, but asks the server when a file is opened.
+	f, err := os.OpenFile(filepath.Join(dir, watermarkFile), os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return time.Time{}
+	}
+	defer f.Close()
+	info, err := f.Stat()
 	if err != nil {
 		return time.Time{}
 	}
