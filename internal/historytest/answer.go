@@ -101,6 +101,7 @@ func (t totals) isLowerBound() bool { return t.Committed.AtLeast || t.Unproven.A
 type answer struct {
 	Class, Headline string
 	Lost, AtRisk    totals
+	KeepStopped     []int32
 
 	code     int
 	losses   []loss
@@ -226,8 +227,14 @@ func (a *answer) allowsMore(p *Partition) bool {
 	}
 	isUncounted := a.Class == "every-leader-loses" || slices.ContainsFunc(a.findings, isTruncation)
 	isLowerBound := a.Lost.isLowerBound() || a.AtRisk.isLowerBound()
-	isUndetermined := a.code&incomplete != 0 || slices.Contains(a.rulings, ruling{p.Name, false})
+	isUndetermined := (a.code&incomplete != 0 && !a.onlyHoldsStart()) || slices.Contains(a.rulings, ruling{p.Name, false})
 	return isUndetermined || isLowerBound || isUncounted
+}
+
+// onlyHoldsStart reports whether the exit code comes from DO NOT START alone. That doubts a start, and allows for no loss so far.
+func (a *answer) onlyHoldsStart() bool {
+	findsNothing := a.Class == "no-leader" || strings.HasPrefix(a.Headline, "DO NOT START")
+	return a.code == incomplete && len(a.KeepStopped) > 0 && findsNothing
 }
 
 // reports is true if some records are called lost, with that value of "committed".

@@ -220,7 +220,7 @@ func (h *History) isQuietWithoutFault(result *Result, shape Shape, a *answer) {
 	case h.hasFault():
 	case a.reports(yes) || a.reports(unknown):
 		result.Violate("alarm/loss", "a history without a fault has a loss: %v", a)
-	case shape == Complete && a.code != 0 && !a.onlyWarnsOfAge():
+	case shape == Complete && a.code != 0 && !a.onlyWarnsOfAge() && !a.onlyHoldsStart():
 		result.Violate("alarm/"+a.Class, "a history without a fault must exit with 0: %v", a)
 	}
 }
