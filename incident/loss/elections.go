@@ -47,7 +47,10 @@ func earlierElectionTraces(p *model.Partition) []model.Loss {
 	}
 	candidate, _ := lists.Find(p.Candidates, func(c model.Candidate) bool { return c.Leader == last.Broker })
 	return slices.DeleteFunc(append(uncleanElectionTraces(p, last), emptyLeaderTraces(p, last)...), func(t model.Loss) bool {
-		return slices.ContainsFunc(candidate.Losses, func(l model.Loss) bool { return l.Counts() && lists.ContainsAny(l.Epochs, t.Epochs) })
+		return slices.ContainsFunc(candidate.Losses, func(l model.Loss) bool {
+			isBeforeFork := t.From != nil && l.To != nil && *l.To <= *t.From // a hole says nothing about the election
+			return l.Counts() && !isBeforeFork && lists.ContainsAny(l.Epochs, t.Epochs)
+		})
 	})
 }
 

@@ -217,6 +217,15 @@ func TestWhichElectionIsBlamedWhereNoCopyIsLeft(t *testing.T) {
 			replica 1 e0:0..5 e1:5..7 ; clean
 			replica 2 e0:0..5 e1:5..7 ; clean`,
 			[]blamed{{5, notKnown, []int32{0}, 1}}},
+		{"A hole in the last leader's log does not stand for what the election discarded", `
+			create 1,2
+			change isr=1
+			leader 2 isr=2
+			change isr=1,2
+			stop 1 ; stop 2 ; leader none isr=2
+			replica 1 e0:0..5 e1:5..7 ; clean
+			replica 2 e0:0..2 e0:3..5 e1:5..7 ; clean`,
+			[]blamed{{5, notKnown, []int32{0}, 1}}},
 		{"A commit in the old epoch belongs to the election that ended it", truncated + "commit g 9 0",
 			[]blamed{{5, 9, []int32{0}, 1}}},
 		{"The old leader's high watermark beyond every log shows how far the discarded records reached", `
