@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -159,16 +160,18 @@ func TestAPositionFromTheDeletedTopicIsResetWithinTheNewLog(t *testing.T) {
 // A crash has undone the removal of the position, and the group has since resumed there.
 func TestAGroupThatHasReadOnFromAPositionOfTheDeletedTopicIsNamed(t *testing.T) {
 	for outlived, isNamed := range map[string]bool{`,"outlivedTopic":true`: true, "": false} {
-		m := newMock(t)
-		removed := strings.TrimSuffix(removedLine("orders", earlierTopicID, clusterID, true), "}")
-		reader := `{"group":"g","kind":"consumer","fork":9007199254740992,"epoch":-1,"position":3,"risk":"safe","readTo":3` + outlived + "}"
-		m.save(m.ofDeletedTopic("orders", "a=1"), removed+`,"groups":[`+reader+"]}")
-		m.topic("orders")
-		m.write("orders", "new=1", "new=2")
-		m.commit("g", 4)
-		if out := m.run(0, "--execute", "--reset-groups"); strings.Contains(strings.Join(strings.Fields(out), " "), "may have skipped offsets 0–2") != isNamed {
-			t.Errorf("want the group named: %v, got:\n%s", isNamed, out)
-		}
-		m.requirePosition("g", 4)
+		t.Run(strconv.FormatBool(isNamed), func(t *testing.T) {
+			m := newMock(t)
+			removed := strings.TrimSuffix(removedLine("orders", earlierTopicID, clusterID, true), "}")
+			reader := `{"group":"g","kind":"consumer","fork":9007199254740992,"epoch":-1,"position":3,"risk":"safe","readTo":3` + outlived + "}"
+			m.save(m.ofDeletedTopic("orders", "a=1"), removed+`,"groups":[`+reader+"]}")
+			m.topic("orders")
+			m.write("orders", "new=1", "new=2")
+			m.commit("g", 4)
+			if out := m.run(0, "--execute", "--reset-groups"); strings.Contains(strings.Join(strings.Fields(out), " "), "may have skipped offsets 0–2") != isNamed {
+				t.Errorf("want the group named: %v, got:\n%s", isNamed, out)
+			}
+			m.requirePosition("g", 4)
+		})
 	}
 }
