@@ -88,7 +88,7 @@ func (p *Partition) IsReadAfter(leader, follower *Copy) bool {
 }
 
 // electionSlackMs is how long after its election a leader usually has written its epoch.
-const electionSlackMs = 1000
+const electionSlackMs = 400
 
 // wasInStep reports whether a replica followed the partition for as long as a stopped one can have deleted the records below
 // an offset. Brokers stop one after the other, so that holds within the lag of an in-sync follower, unless the other one's
@@ -103,7 +103,7 @@ func (p *Partition) wasInStep(other, stopped *Copy, start int64) bool {
 	cutMs := stopped.timeOf(stopped.Log.Partition.EpochsFile).UnixMilli()
 	isCutDated := isStopDated && cutMs <= stoppedMs+timing.Watermarks().UsualMs // a later time is that of a copy or a repair
 	hasMissed := func(leftMs, endMs int64) bool {
-		return leftMs+timing.FollowerLag().UsualMs < endMs || (isCutDated && leftMs+electionSlackMs < cutMs)
+		return leftMs+timing.FollowerLag().UsualMs < endMs || (isCutDated && leftMs <= cutMs)
 	}
 	if isDated && isStopDated && hasMissed(ranMs+timing.Watermarks().UsualMs, stoppedMs) {
 		return false
@@ -124,8 +124,12 @@ func (p *Partition) inSyncUntilMs(c *Copy, since int32) (leftMs, ledMs int64) {
 		if i+1 < len(p.Changes) {
 			ledMs = p.Changes[i+1].TimeMs
 		}
-		if c.Broker.In(change.ISR) && change.LeaderEpoch >= since {
-			leftMs = ledMs
+		if !c.Broker.In(change.ISR) || change.LeaderEpoch < since {
+			continue
+		}
+		leftMs = ledMs
+		if c.Broker.Is(change.Leader) { // the write of its successor's epoch is no deletion
+			leftMs += electionSlackMs
 		}
 	}
 	return leftMs, ledMs
