@@ -8,7 +8,8 @@ func (t *Truth) IsHealthy() bool { return !t.hasFault() }
 // CheckTwoCopies is the law that two copies of a healthy cluster raise no alarm in any verb. Records must have been written in between.
 func (h *History) CheckTwoCopies(before, after string) (Result, error) {
 	result := Result{Intact: true}
-	for _, verb := range []string{"verdict", "loss", "check", "diff", "epochs", "groups", "txns", "history", "ls"} {
+	// The histories have no __consumer_offsets, without which groups has no answer.
+	for _, verb := range []string{"verdict", "loss", "check", "diff", "epochs", "txns", "history", "ls"} {
 		out, err := h.Kafsck(verb, "--json", before, after)
 		if err != nil {
 			return result, err
