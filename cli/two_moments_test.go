@@ -89,6 +89,15 @@ func TestOrdinaryChangesRaiseNoAlarm(t *testing.T) {
 	}
 }
 
+func TestSegmentsThatWereRemovedByHandHaveNotExpired(t *testing.T) {
+	t.Parallel()
+	before, after := fixture.Unpack(t, "epoch-history/stage-b"), fixture.Unpack(t, "epoch-history/stage-b")
+	for _, file := range glob(t, after, "broker-1/epochs-0/00000000000000000000.*") {
+		must(t, os.Remove(file))
+	}
+	expectProse(t, "diff "+before, after, exit.Findings, "^DIFFER the copy of broker 1 from after lacks offsets 0–82 of epochs-0")
+}
+
 func TestOnlyDiffTakesTheOrderFromItsPaths(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()

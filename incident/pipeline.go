@@ -112,6 +112,7 @@ func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready boo
 	known.Rest(opt.Known, p)
 	missed.Report(p)
 	inspect.CompareStarts(opt, p)
+	succeeded(p, change.Find(opt, p, losses))
 	asksForChanges := opt.CountDifferences && !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Moment() == "" })
 	if opt.AmongNamed || asksForChanges {
 		compare.WithoutAbsentLeader(p)
@@ -156,7 +157,6 @@ func (inc *Incident) compareCopies(ctx context.Context, p *model.Partition, loss
 			known.Losses(opt.Known, p)
 		}
 	}
-	succeeded(p, change.Find(opt, p, losses))
 	if opt.Files && len(p.Losses) == 0 && lacksLeader(p) {
 		succeeded(p, inc.reportTruncated(p, losses))
 	}

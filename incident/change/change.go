@@ -99,7 +99,7 @@ func whyGone(p *model.Partition, earlier *logdir.Broker, before *model.Copy) mod
 
 // add enters a change of one log, and joins it with the same change on other brokers.
 func (j *judge) add(c *model.Copy, x model.Change) {
-	x.IsOrdinary = !slices.Contains([]model.ChangeKind{model.ChangeGone, model.ChangeLogStartBack, model.ChangeWatermarkBack}, x.Kind)
+	x.IsOrdinary = !slices.Contains([]model.ChangeKind{model.ChangeGone, model.ChangeOldestGone, model.ChangeLogStartBack, model.ChangeWatermarkBack}, x.Kind)
 	for other := range lists.Pointers(j.row.Changes) {
 		x.Brokers = other.Brokers
 		if reflect.DeepEqual(x, *other) {

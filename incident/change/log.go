@@ -33,7 +33,7 @@ func (j *judge) addLog(before, after *model.Copy) error {
 	if from := max(common.To, after.Log.LogStartOffset); from < after.Log.LogEndOffset {
 		err = j.addRange(model.ChangeAppended, after, from, after.Log.LogEndOffset)
 	}
-	return errors.Join(err, j.addExpired(before, after, min(common.To, j.p.StartOf(after))), j.addCleaned(before, after, common, own))
+	return errors.Join(err, j.addExpired(before, after, min(common.To, max(j.p.StartOf(after), j.p.UnexcusedOf(after).To))), j.addCleaned(before, after, common, own))
 }
 
 // addSetbacks enters a high watermark or a log start that went back.
@@ -76,11 +76,23 @@ func (j *judge) addEpochs(before, after *model.Copy) {
 }
 
 // addExpired enters the records below the later log start, as far as no other change has them.
-func (j *judge) addExpired(before, after *model.Copy, to int64) error {
-	if from := before.Log.LogStartOffset; from < to && j.p.StartOf(before) < j.p.StartOf(after) {
-		return j.addRange(model.ChangeExpired, before, from, to)
+func (j *judge) addExpired(before, after *model.Copy, to int64) (err error) {
+	from := before.Log.LogStartOffset
+	if from >= to {
+		return nil
 	}
-	return nil
+	expired := []replica.Span{{From: from, To: to}}
+	for _, s := range spans.Clip([]replica.Span{j.p.UnexcusedOf(after)}, from, to) {
+		err = j.addRange(model.ChangeOldestGone, before, s.From, s.To)
+		expired = spans.Remove(expired, s.From, s.To)
+	}
+	if j.p.StartOf(before) >= j.p.StartOf(after) {
+		return err
+	}
+	for _, s := range expired {
+		err = errors.Join(err, j.addRange(model.ChangeExpired, before, s.From, s.To))
+	}
+	return err
 }
 
 // addCleaned enters the records that the cleaner has removed from the offsets that both logs have.

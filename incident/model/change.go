@@ -51,10 +51,11 @@ type ChangeKind string
 
 // The kinds of change.
 const (
-	ChangeReplaced      ChangeKind = "replaced"  // the log has other records at these offsets
-	ChangeTruncated     ChangeKind = "truncated" // the log ends below these offsets
-	ChangeMissing       ChangeKind = "missing"   // the log has a hole or damaged bytes there
-	ChangeGone          ChangeKind = "gone"      // the directory is gone, although the broker should have it
+	ChangeReplaced      ChangeKind = "replaced"    // the log has other records at these offsets
+	ChangeTruncated     ChangeKind = "truncated"   // the log ends below these offsets
+	ChangeMissing       ChangeKind = "missing"     // the log has a hole or damaged bytes there
+	ChangeGone          ChangeKind = "gone"        // the directory is gone, although the broker should have it
+	ChangeOldestGone    ChangeKind = "oldest-gone" // the log begins later, and no retention or deletion explains that
 	ChangeLogStartBack  ChangeKind = "log-start-back"
 	ChangeWatermarkBack ChangeKind = "high-watermark-back"
 	ChangeResent        ChangeKind = "sent-again" // the producer has written these truncated records again
@@ -70,7 +71,7 @@ const (
 )
 
 // ChangeKinds lists all kinds, with the worst first.
-var ChangeKinds = []ChangeKind{ChangeReplaced, ChangeTruncated, ChangeMissing, ChangeGone, ChangeLogStartBack, ChangeWatermarkBack, ChangeResent,
+var ChangeKinds = []ChangeKind{ChangeReplaced, ChangeTruncated, ChangeMissing, ChangeGone, ChangeOldestGone, ChangeLogStartBack, ChangeWatermarkBack, ChangeResent,
 	ChangeTopicDeleted, ChangeReassigned, ChangeRemoved, ChangeNew, ChangeMoved, ChangeAppended, ChangeExpired, ChangeCleaned, ChangeEpochs}
 
 // Drops reports whether a log lacks records after such a change, and nothing has deleted them on purpose.

@@ -10,6 +10,7 @@ import (
 
 var changeNames = map[model.ChangeKind]string{
 	model.ChangeGone:          "directory gone",
+	model.ChangeOldestGone:    "oldest records gone",
 	model.ChangeLogStartBack:  "log start went back",
 	model.ChangeWatermarkBack: "high watermark went back",
 	model.ChangeResent:        "truncated and sent again",
@@ -35,6 +36,8 @@ func ChangeProse(partition string, c model.Change) string {
 	switch c.Kind {
 	case model.ChangeGone:
 		return fmt.Sprintf("%s no directory for %s any more, and no deletion or reassignment explains that. Before, it had %s", has, partition, records)
+	case model.ChangeOldestGone:
+		return fmt.Sprintf("the copy of %s from after lacks %s of %s (%s), and the files show no retention or deletion that explains it", who, words.Offsets(c.From, c.To), partition, records)
 	case model.ChangeLogStartBack:
 		return fmt.Sprintf("the log start of %s on %s has gone back from %d to %d%s, so deleted records are readable again", partition, who, c.To, c.From, since)
 	case model.ChangeWatermarkBack:
