@@ -77,8 +77,8 @@ func TestOrdinaryChangesRaiseNoAlarm(t *testing.T) {
 		{"ordinary-zookeeper", "stalled", "deleted", "reassigned new topic-deleted"},
 	} {
 		before, after := fixture.Unpack(t, c.life+"/"+c.before+"/nodes"), fixture.Unpack(t, c.life+"/"+c.after+"/nodes")
-		for _, verb := range []string{"loss", "epochs", "groups"} {
-			runWith(t, []int{0}, verb, before, after)
+		for _, verb := range []string{"loss --running 1 --running 2 --running 3", "epochs", "groups"} {
+			runWith(t, []int{0}, append(strings.Fields(verb), before, after)...)
 		}
 		out := runWith(t, []int{0}, "diff", "--json", before, after)
 		for kind := range strings.FieldsSeq(c.kinds) {
