@@ -65,3 +65,21 @@ func TestPrestartSavesLocalSegmentsWithoutRemoteEpochs(t *testing.T) {
 	}
 	requireContent(t, epochs, "")
 }
+
+// A broker that has led such a log looks as if retention had deleted the remote part.
+func TestTheNextVerdictNamesALogThatStartedWithoutItsRemoteEpochs(t *testing.T) {
+	t.Chdir(fixture.Unpack(t, "topic-kinds/broker-1"))
+	sure(0, os.RemoveAll("__remote_log_metadata-0"))
+	const epochs = "tiered-0/leader-epoch-checkpoint"
+	intact := contentOf(epochs)
+	put(epochs, "")
+	runWith(t, succeeds, "prestart", "--repair", ".")
+
+	for content, wantWarning := range map[string]bool{"": true, intact: false} {
+		put(epochs, content)
+		_, stdout, _ := kafsck("--json", ".")
+		if got := strings.Contains(stdout, "deletes the remote segments of tiered-0"); got != wantWarning {
+			t.Errorf("with the epochs %q, the verdict names the log: %t, want %t", content, got, wantWarning)
+		}
+	}
+}
