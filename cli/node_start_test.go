@@ -115,7 +115,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	runScene(t, "only controller formatted with a new cluster id", threeBrokers, func(s scene) {
 		s.remove("broker-9/" + metadataLog)
 		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id="+otherID)
-		s.agreeAfterCrash(1, "cluster.id")
+		s.agree(1, "cluster.id")
 		s.expect("", 1, "node 9 .* is a voter of cluster", "before you start any node")
 		s.expect("predict start", 1, "FAILS.*INCONSISTENT_CLUSTER_ID")
 		s.expect("repair plan", 1, "NO REPAIR", "cluster-id-mismatch")
@@ -175,7 +175,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.replace("meta.properties", "cluster.id=.*", "cluster.id=")
 		s.agreeAfterCrash(0, "!aside")
 		s.replace("meta.properties", "cluster.id=", "")
-		s.agree(1, "cluster.id")
+		s.agreeAfterCrash(1, "cluster.id")
 	})
 	runScene(t, "already stray", singleNode, func(s scene) {
 		const old = "compact-swap-0.5d0c6a1f83b24e7c9a41f0e2b7c3d869-stray"

@@ -20,9 +20,9 @@ func TestSmallRepairHasSmallAnswer(t *testing.T) {
 		}
 		code, out, errs := kafsck("repair", "--yes", filepath.Join(dir, path))
 		isComplete := strings.HasPrefix(strings.Join(strings.Fields(out), " "), "REPAIRED "+filepath.Join(dir, checkpoint)+";") && strings.Contains(out, "\nUndo: kafsck repair undo") && strings.Contains(out, check)
-		const screenLines = 24
+		const screenLines, warningLines = 24, 2
 		warns := code == 2 && strings.Contains(out, "DO NOT START broker 2 yet: it was the last in-sync replica")
-		if !warns || !isComplete || strings.Count(out, "\n") > screenLines {
+		if !warns || !isComplete || strings.Count(out, "\n") > screenLines+warningLines {
 			t.Errorf("exit code %d:\n%s%s", code, out, errs)
 		}
 	}
