@@ -29,6 +29,12 @@ type Online struct {
 
 func (r *facts) hasAnswer() bool { return r.Case.Asked.Survey != nil }
 
+// isOnlyReplica reports whether the cluster assigns a partition to no other broker.
+func (r *facts) isOnlyReplica(partition string) bool {
+	s := r.Case.Asked.Survey
+	return s != nil && s.Partitions[partition] != nil && slices.Equal(s.Partitions[partition].Replicas, []int32{s.Broker})
+}
+
 // OfferCluster returns the line that offers to test the conditions of some steps, or "".
 func OfferCluster(list steps.List, c Commands) string {
 	asksCluster := func(s steps.Step) bool {

@@ -68,8 +68,8 @@ func (x *InPlace) MayChange() func(partition string) bool {
 	}
 	r := x.newRunbook()
 	return func(partition string) bool {
-		// A log that gets its old batches back gives up nothing that a comparison could need.
-		isHarmless := isAllowed || r.Planned.Plan.TakesFromLeader(partition)
+		// A log that gets its old batches back gives up nothing that a comparison could need, and an only replica has no comparison.
+		isHarmless := isAllowed || r.Planned.Plan.TakesFromLeader(partition) || r.isOnlyReplica(partition)
 		return (isHarmless && !withheld[partition]) || r.isPlannedRefetch(partition)
 	}
 }
