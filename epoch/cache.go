@@ -2,6 +2,7 @@ package epoch
 
 import (
 	"slices"
+	"sort"
 
 	"kafsck/format/checkpoint"
 	"kafsck/internal/lists"
@@ -69,9 +70,9 @@ func (c Cache) EndOffsetFor(requested int32, logEnd int64) (epoch int32, end int
 	if requested == c.Latest() {
 		return requested, logEnd
 	}
-	higher := slices.IndexFunc(c, func(x Entry) bool { return x.Epoch > requested })
+	higher := c.above(requested)
 	switch higher {
-	case -1:
+	case len(c):
 		return -1, -1
 	case 0:
 		return requested, c[0].StartOffset
@@ -82,13 +83,20 @@ func (c Cache) EndOffsetFor(requested int32, logEnd int64) (epoch int32, end int
 // EpochFor returns the epoch of the last entry that starts at or below offset,
 // or -1 when offset lies before the first entry.
 func (c Cache) EpochFor(offset int64) int32 {
-	e := int32(-1)
-	for _, x := range c {
-		if x.StartOffset <= offset {
-			e = x.Epoch
-		}
+	return lists.Through(c, offset, func(e *Entry) int64 { return e.StartOffset }).Latest()
+}
+
+// EpochAfter returns the first epoch above e, or -1.
+func (c Cache) EpochAfter(e int32) int32 {
+	if i := c.above(e); i < len(c) {
+		return c[i].Epoch
 	}
-	return e
+	return -1
+}
+
+// above returns the position of the first entry with an epoch above e, or the length of the cache.
+func (c Cache) above(e int32) int {
+	return sort.Search(len(c), func(i int) bool { return c[i].Epoch > e })
 }
 
 // TruncateFromEnd drops the newest entries that start at or above end.

@@ -449,12 +449,15 @@ func (c *comparer) missing() {
 	if in.LatestStart != nil {
 		start = c.deletedBelow
 	}
+	hasBatches := map[int32]bool{}
+	for _, b := range in.Batches {
+		hasBatches[b.Epoch] = hasBatches[b.Epoch] || b.To > start
+	}
 	for i, r := range c.rebuilt {
 		// Records were deleted up to the log end, or up to offsets that the cleaner then emptied. The epoch below the
 		// log start has no batches left, so Kafka has dropped its entry.
-		hasBatches := slices.ContainsFunc(in.Batches, func(b Range) bool { return b.Epoch == r.Epoch && b.To > start })
 		_, isListed := search(c.visible, r.Epoch)
-		if !isListed && hasBatches && r.StartOffset < in.LogEnd {
+		if !isListed && hasBatches[r.Epoch] && r.StartOffset < in.LogEnd {
 			list = append(list, i)
 			older = older && r.Epoch > c.visible.Latest()
 		}

@@ -1,7 +1,6 @@
 package epoch
 
 import (
-	"math"
 	"slices"
 
 	"kafsck/internal/lists"
@@ -62,10 +61,10 @@ func (l Lineage) In(from, to int64) []int32 {
 	epochs := []int32{}
 	for _, r := range l {
 		if r.Epoch >= 0 && r.From < to && r.To > from {
-			epochs = lists.AppendNew(epochs, r.Epoch)
+			epochs = append(epochs, r.Epoch)
 		}
 	}
-	return epochs
+	return lists.WithoutRepeats(epochs)
 }
 
 // Rebuild returns the cache that Kafka would have after recovering every segment with an empty checkpoint. Like
@@ -77,41 +76,8 @@ func (l Lineage) Rebuild() Cache {
 	var c Cache
 	for _, r := range l {
 		if r.Epoch >= 0 && (len(c) == 0 || r.Epoch > lists.Last(c).Epoch) {
-			c = c.Assign(r.Epoch, r.From)
+			c = c.assign(r.Epoch, r.From)
 		}
 	}
 	return c
-}
-
-// StartAtOrAfter returns the start offset of the first epoch >= e, looking at
-// batches first and then at the cache; ok is false when neither knows one.
-func StartAtOrAfter(l Lineage, c Cache, e int32) (start int64, ok bool) {
-	start = math.MaxInt64
-	for _, r := range l {
-		if r.Epoch >= e && r.From < start {
-			start, ok = r.From, true
-		}
-	}
-	for _, entry := range c {
-		if entry.Epoch >= e && entry.StartOffset < start {
-			start = min(start, l.earliestStart(entry.Epoch, entry.StartOffset))
-			ok = true
-		}
-	}
-	return start, ok
-}
-
-// earliestStart moves the start that a checkpoint claims for epoch e past the batches of earlier epochs that are there. If the
-// log has no batch of e, the claim stands, because the checkpoint may have been copied after a truncation and the log before it.
-func (l Lineage) earliestStart(e int32, claimed int64) int64 {
-	if !l.Has(e) {
-		return claimed
-	}
-	for _, r := range l {
-		isEarlier := 0 <= r.Epoch && r.Epoch < e
-		if isEarlier && r.From <= claimed && claimed < r.To {
-			claimed = r.To
-		}
-	}
-	return claimed
 }

@@ -61,7 +61,7 @@ func (w *dirPlanner) begin() {
 	}
 	w.extent = w.p.ExtentOf(w.copy)
 	w.isStartProved = w.extent.Line.IsProved() || w.start <= w.end || log.Empty()
-	w.facts = &dirFacts{dir: w.dir, first: w.extent.Local, end: w.end, epoch: log.Lineage.Latest(), cleanedBelow: math.MaxInt64,
+	w.facts = &dirFacts{dir: w.dir, first: w.extent.Local, end: w.end, epoch: log.Epochs().Latest(), cleanedBelow: math.MaxInt64,
 		hasRemotePart: w.extent.HasRemotePart(), isTiered: w.extent.Remote.IsProved(), isIntact: w.isIntact()}
 	w.facts.isShort = log.EndsBelowHighWatermark()
 	if w.rewritesRecoveryPoints() || w.extent.IsEmptiedByStart {

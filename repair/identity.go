@@ -136,7 +136,7 @@ func (w *dirPlanner) doubtAbout(t *kraft.Topic) string {
 		return "the metadata show that one was deleted"
 	case !t.FromSnapshot && w.log.MaxTimestamp >= 0 && w.log.MaxTimestamp < t.CreatedMs:
 		return "all its records are older than the topic"
-	case last != nil && w.log.Lineage.Latest() > last.LeaderEpoch:
+	case last != nil && w.log.Epochs().Latest() > last.LeaderEpoch:
 		return "its batches have a later leader epoch than the metadata"
 	}
 	return ""

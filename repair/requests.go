@@ -85,7 +85,7 @@ func (w *dirPlanner) cutOffset(t *Truncation) (at int64, refusal string) {
 	if at = t.Offset; t.Epoch != nil {
 		later, found := lists.Find(log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
 		if !found {
-			return 0, fmt.Sprintf("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, log.Lineage.Latest())
+			return 0, fmt.Sprintf("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, log.Epochs().Latest())
 		}
 		at = later.From
 	}

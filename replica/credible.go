@@ -14,7 +14,7 @@ func (l *Log) Credible() epoch.Cache {
 // CredibleLoaded is Loaded for the entries of Credible.
 func (l *Log) CredibleLoaded() epoch.Cache {
 	if l.Corrected != nil {
-		return l.load(l.Corrected)
+		return l.Epochs().loaded
 	}
 	return l.Loaded
 }

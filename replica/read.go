@@ -108,6 +108,8 @@ type Log struct {
 	cleanedTo, comparedFrom int64
 	needsFullRead           atomic.Bool
 
+	epochIndex atomic.Pointer[EpochIndex] // see Epochs
+
 	collected *collected // set only for a log from a bundle
 	// recent are the transactions that ended at or after recentFrom. They are kept for writing a bundle.
 	recent     []transactions.Transaction
@@ -284,13 +286,7 @@ func (l *Log) Empty() bool { return l.Batches == 0 }
 
 // LatestEpoch returns the highest leader epoch in the batches or in Credible, or -1. It includes an
 // epoch in which the leader has not written yet.
-func (l *Log) LatestEpoch() int32 {
-	latest := l.Lineage.Latest()
-	for _, e := range l.Credible() {
-		latest = max(latest, e.Epoch)
-	}
-	return latest
-}
+func (l *Log) LatestEpoch() int32 { return l.Epochs().Known.Latest() }
 
 // Batch reads and parses the bytes of a block. It grows buf as needed and returns it for reuse.
 func (l *Log) Batch(b *block.Block, buf []byte) (batch.View, []byte, error) {

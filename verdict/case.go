@@ -230,7 +230,7 @@ func (c *Case) Snapshot() Case {
 	s.Remains.topics = maps.Clone(c.Remains.topics)
 	s.Remains.inUse = maps.Clone(c.Remains.inUse)
 	s.faults.byOver = maps.Clone(c.faults.byOver)
-	s.Restart.Plan.damaged = maps.Clone(c.Restart.Plan.damaged)
+	s.Restart.detach()
 	s.Restart.Leads = maps.Clone(c.Restart.Leads)
 	s.Restart.AbsentReplicas = maps.Clone(c.Restart.AbsentReplicas)
 	return s

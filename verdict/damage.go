@@ -29,6 +29,6 @@ func (r *Restart) addAbsentReplicas(p *model.Partition) {
 	isIntact := func(c *model.Copy) bool { return !hasDamagedBytes(p, c.Broker) }
 	isPlanned := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.DamagedBytes) && check.Planned(&f) })
 	if isPlanned && !slices.ContainsFunc(live, isIntact) {
-		r.Unmended = append(slices.Clip(r.Unmended), p.Name)
+		r.Unmended = append(r.Unmended, p.Name)
 	}
 }

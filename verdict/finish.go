@@ -1,7 +1,6 @@
 package verdict
 
 import (
-	"maps"
 	"slices"
 
 	"kafsck/incident"
@@ -51,7 +50,7 @@ type Ending struct {
 // Finish returns the verdict on the partitions that c has so far, and leaves c as it is.
 func Finish(c *Case, e Ending) *Case {
 	v := *c
-	v.Restart.Plan.damaged = maps.Clone(c.Restart.Plan.damaged)
+	v.Restart.detach()
 	v.AddFindings(e.Findings)
 	v.Unread = e.Unread
 	v.Closing = e.Closing

@@ -117,7 +117,7 @@ func (r *Restart) addLateStarts(p *model.Partition, f *model.Facts) (found bool)
 	state := cmp.Or(lists.LastOrNil(p.Changes), &kraft.Change{Leader: -1, Members: new(kraft.Members)})
 	for _, x := range p.Findings {
 		if x.Code == finding.LogStartsDiffer && !x.Unrepairable { // the operator has to choose between two remedies
-			r.Blocking = append(slices.Clip(r.Blocking), x)
+			r.Blocking = append(r.Blocking, x)
 			found = true
 			continue
 		}
@@ -145,7 +145,7 @@ func (r *Restart) addLateStarts(p *model.Partition, f *model.Facts) (found bool)
 		}
 		mayBeElected := slices.Contains(f.Stopped, own.Broker) && (cure.IsInSync || !cure.SourceLeads)
 		if cure.Source == nil || mayBeElected || hasCounted(p) {
-			r.Blocking = append(slices.Clip(r.Blocking), x)
+			r.Blocking = append(r.Blocking, x)
 		} else {
 			r.Refetches.List = append(r.Refetches.List, cure)
 		}

@@ -211,9 +211,9 @@ func (r *Restart) addOwnLogs(p *model.Partition, f *model.Facts, differences []*
 	r.FailedReads += len(p.Errors)
 	for _, x := range p.FailingLeftovers {
 		if check.Planned(&x) {
-			r.NodeFaults = append(slices.Clip(r.NodeFaults), x)
+			r.NodeFaults = append(r.NodeFaults, x)
 		} else {
-			r.Blocking = append(slices.Clip(r.Blocking), x)
+			r.Blocking = append(r.Blocking, x)
 		}
 	}
 	r.Unexamined = r.Unexamined || (!f.HasOwnLogs && len(p.Live()) > 0)
@@ -221,7 +221,7 @@ func (r *Restart) addOwnLogs(p *model.Partition, f *model.Facts, differences []*
 		isOfOwnLog := slices.ContainsFunc(f.OwnLogs, func(l model.OwnLog) bool { return l.Broker.Name == x.At.Broker })
 		concernsSeveral := x.Code == finding.TopicIDMismatch || x.Code == finding.EpochFileOfSibling
 		if concernsSeveral && !isOfOwnLog && check.Planned(x) {
-			r.NodeFaults = append(slices.Clip(r.NodeFaults), *x)
+			r.NodeFaults = append(r.NodeFaults, *x)
 		}
 	}
 	leader := p.Ruling.Leader

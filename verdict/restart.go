@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"maps"
 	"slices"
 
 	"kafsck/broker"
@@ -111,7 +112,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 	}
 	x := contest{f.MayLead, f.Awaited, f.Harmful}
 	if len(x.harmful) > 0 && !slices.ContainsFunc(r.contested, x.equal) {
-		r.contested = append(slices.Clip(r.contested), x)
+		r.contested = append(r.contested, x)
 	}
 	if len(f.MayLead) > 0 {
 		r.leaderless = append(r.leaderless, x)
@@ -120,7 +121,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 		r.NoDirectory = append(r.NoDirectory, Replica{p.Name, id})
 	}
 	if len(f.ShortISR) > 0 && !slices.ContainsFunc(r.shortISRs, func(isr []int32) bool { return slices.Equal(isr, f.ShortISR) }) {
-		r.shortISRs = append(slices.Clip(r.shortISRs), f.ShortISR)
+		r.shortISRs = append(r.shortISRs, f.ShortISR)
 	}
 	r.LacksKeys = r.LacksKeys || slices.ContainsFunc(differences, func(d *model.Divergence) bool { return d.Kind == diff.RecordLoss })
 	r.AwaitsTruncation = r.AwaitsTruncation || awaitsTruncation(p, f, differences)
@@ -131,7 +132,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 	for _, k := range p.Known.Losses {
 		for _, g := range k.Loss.Groups {
 			if g.WillSkip {
-				r.addReader(g.Group)
+				r.readers = append(r.readers, g.Group)
 			}
 		}
 	}
@@ -146,7 +147,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 		return
 	}
 	for _, h := range p.Hanging {
-		if r.Hanging = append(slices.Clip(r.Hanging), Hanging{h, p.Topic, p.Number}); h.Committed {
+		if r.Hanging = append(r.Hanging, Hanging{h, p.Topic, p.Number}); h.Committed {
 			first := rangeOf(p, h.First, h.First+1)
 			first.Records = h.Records
 			r.addUnsaved(p, first, h.Holder)
@@ -158,7 +159,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 		last.Holders = []model.BrokerRef{u.Holder}
 		holder := p.CopyOf(u)
 		last.InBundle = holder != nil && holder.Log.Lacks(u.First, u.Last+1, bundle.Records) != nil
-		r.Unproved = append(slices.Clip(r.Unproved), last)
+		r.Unproved = append(r.Unproved, last)
 		r.HidesUnproved = r.HidesUnproved || u.IsHidden
 	}
 	r.addFindings(lists.Without(p.Findings, func(x finding.Finding) bool {
@@ -168,7 +169,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 		return isCovered || (Repeats(p, &x) && !check.Planned(&x))
 	}))
 	if slices.ContainsFunc(p.Findings, mayHang) {
-		r.MayHang = append(slices.Clip(r.MayHang), predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
+		r.MayHang = append(r.MayHang, predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
 	}
 }
 
@@ -209,12 +210,6 @@ func (r *Restart) WaitingFor(brokers []model.BrokerRef) (partitions int) {
 	return partitions
 }
 
-func (r *Restart) addReader(group string) {
-	if at, found := slices.BinarySearch(r.Readers, group); !found {
-		r.Readers = slices.Insert(slices.Clone(r.Readers), at, group)
-	}
-}
-
 func (r *Restart) addLoss(p *model.Partition, f *model.Facts, l *model.Loss) {
 	if l.Uncopied && l.Counts() {
 		r.Uncopied = append(r.Uncopied, rangeOf(p, *l.From, *l.To, l.Epochs...))
@@ -225,7 +220,7 @@ func (r *Restart) addLoss(p *model.Partition, f *model.Facts, l *model.Loss) {
 		})
 	for _, g := range l.Groups {
 		if l.Counts() && !extended && LossClass(p, l) != Repairable {
-			r.addReader(g.Group)
+			r.readers = append(r.readers, g.Group)
 		}
 	}
 	switch {
@@ -283,10 +278,10 @@ func (r *Restart) addFindings(list []finding.Finding) {
 		case check.Planned(f) && !IsOptionalRepair(f):
 			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
 		case f.Code == finding.EpochFileMalformed, f.Code == finding.EpochFileLacksRemote:
-			r.Blocking = append(slices.Clip(r.Blocking), *f)
+			r.Blocking = append(r.Blocking, *f)
 		case f.Severity > finding.Note:
 			if r.UnrepairedCount++; !slices.ContainsFunc(r.Unrepaired, func(old finding.Finding) bool { return old.Code == f.Code }) {
-				r.Unrepaired = append(slices.Clip(r.Unrepaired), *f)
+				r.Unrepaired = append(r.Unrepaired, *f)
 			}
 		}
 	}
@@ -297,16 +292,24 @@ func IsOptionalRepair(f *finding.Finding) bool {
 	return f.Severity == finding.Warning && needs.ExceptionOf(f.Code) != 0 && needs.Of(f) == needs.None
 }
 
+// detach lets a copy of a Restart take further findings, and leave the original as it is.
+func (r *Restart) detach() {
+	r.Plan.damaged = maps.Clone(r.Plan.damaged)
+	for _, list := range []*[]finding.Finding{&r.Blocking, &r.NodeFaults, &r.Failed, &r.Unrepaired} {
+		*list = slices.Clip(*list)
+	}
+}
+
 // addNodeFindings adds findings that belong to no partition. Topics that were set aside do not block a start.
 func (r *Restart) addNodeFindings(list []finding.Finding) {
 	for i := range list {
 		if f := &list[i]; f.Code == finding.StartFailed {
-			r.Failed = append(slices.Clip(r.Failed), *f)
+			r.Failed = append(r.Failed, *f)
 		} else if f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
-			r.Blocking = append(slices.Clip(r.Blocking), *f)
+			r.Blocking = append(r.Blocking, *f)
 		} else if f.Code != finding.TopicsSetAside {
 			if needs.Of(f) > needs.Start || (check.Planned(f) && !IsOptionalRepair(f)) {
-				r.NodeFaults = append(slices.Clip(r.NodeFaults), *f)
+				r.NodeFaults = append(r.NodeFaults, *f)
 			}
 			r.addFindings(list[i : i+1])
 		}

@@ -5,6 +5,7 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
+	"kafsck/internal/lists"
 )
 
 // This file has the parts of Restart.
@@ -124,8 +125,7 @@ type Leadership struct {
 
 // Applications says whom a loss concerns.
 type Applications struct {
-	// Readers are the consumer groups that had read lost records. After a known loss, only those count that will skip records.
-	Readers []string
+	readers []string // with repeats; see Readers
 	// Exposure says whether a loss can concern applications, whatever their commits show.
 	Exposure Exposure
 }
@@ -138,3 +138,7 @@ type ClusterFacts struct {
 	Voters        []int32
 	DynamicQuorum bool
 }
+
+// Readers returns the consumer groups that had read lost records, in ascending order. After a known loss, only those
+// count that will skip records.
+func (a *Applications) Readers() []string { return lists.Distinct(a.readers) }

@@ -38,10 +38,8 @@ func (r Replicas) Worst(broker int32, from, to int64) Ending {
 	if len(runs) > 0 && isBetween(runs[0].Registered) && !r.State.Brokers[broker].Events[0].FromSnapshot {
 		worst = Unknown
 	}
-	for run := range lists.Pointers(runs) {
-		if isBetween(run.Replaced) {
-			worst = max(worst, r.Ending(run))
-		}
+	for run := range lists.Pointers(r.Timeline.ReplacedBetween(broker, from, to)) {
+		worst = max(worst, r.Ending(run))
 	}
 	return worst
 }

@@ -111,3 +111,12 @@ func (t Timeline) wouldRecordShutdown(state *clusterstate.State, log *kraft.Log,
 	}
 	return len(quorum.Voters) == 0 || 2*left > len(quorum.Voters)
 }
+
+// ReplacedBetween returns the processes of a broker that another one has replaced after a metadata offset, and before another.
+func (t Timeline) ReplacedBetween(broker int32, from, to int64) []Run {
+	runs := t[broker]
+	if last := lists.LastOrNil(runs); last != nil && !last.Replaced.Recorded() {
+		runs = runs[:len(runs)-1]
+	}
+	return lists.Between(runs, max(from+1, 0), to-1, func(r *Run) int64 { return r.Replaced.Offset })
+}

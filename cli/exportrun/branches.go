@@ -71,7 +71,7 @@ type endedTransaction struct {
 
 // has compares the leader epochs too, because the main log may have other records at the same offsets.
 func (t *endedTransaction) has(r *export.Record) bool {
-	return r.ProducerID == t.producer && t.from <= r.Offset && r.Offset < t.to && r.LeaderEpoch == t.log.Lineage.At(r.Offset)
+	return r.ProducerID == t.producer && t.from <= r.Offset && r.Offset < t.to && r.LeaderEpoch == t.log.Epochs().At(r.Offset)
 }
 
 func endedInBranches(ctx context.Context, branches []*export.Source) (list []endedTransaction, err error) {

@@ -37,7 +37,7 @@ func (x *Exporter) missedSources(p *model.Partition, log *model.Copy, d *receipt
 				s.Lost = lost
 				sources = append(sources, s)
 				a.Copies = lists.AppendNew(a.Copies, c.Dir)
-				d.Ranges = append(d.Ranges, receipt.Loss{From: &part.From, To: &part.To, Epochs: c.Log.Lineage.In(part.From, part.To),
+				d.Ranges = append(d.Ranges, receipt.Loss{From: &part.From, To: &part.To, Epochs: c.Log.Epochs().In(part.From, part.To),
 					Cause: lost.Cause, Committed: lost.Committed, Records: new(part.To - part.From), Saved: receipt.SavedAll})
 			}
 		}

@@ -107,7 +107,7 @@ func (o *ownMarkers) stateOf(ctx context.Context, r *export.Record) visibility.T
 // inOtherCopies returns the outcome that a record's own marker has in another copy, or else fallback.
 func (o *ownMarkers) inOtherCopies(ctx context.Context, r *export.Record, fallback visibility.TransactionState) visibility.TransactionState {
 	for _, c := range o.p.Copies {
-		if c == o.copy || !c.Readable() || c.Log.Lineage.At(r.Offset) != r.LeaderEpoch {
+		if c == o.copy || !c.Readable() || c.Log.Epochs().At(r.Offset) != r.LeaderEpoch {
 			continue
 		}
 		for t, err := range c.Log.TransactionsSince(ctx, r.Offset) {

@@ -139,7 +139,7 @@ func (c *splitTransaction) source(s *export.Source) (*export.Source, receipt.Los
 	r := rangeOf(c.loss, receipt.SavedAll)
 	r.From = &c.from
 	r.To = &c.to
-	r.Epochs = c.holder.Log.Lineage.In(c.from, c.to) // another history can have lost other records at these offsets
+	r.Epochs = c.holder.Log.Epochs().In(c.from, c.to) // another history can have lost other records at these offsets
 	r.Records = nil
 	r.Cause = c.cause
 	r.Committed = s.Lost.Committed

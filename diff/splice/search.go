@@ -153,7 +153,7 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 		if !o.Twin && nextStepsBack(donor, &b, h.From) {
 			continue
 		}
-		o.HasNextEpoch = donor.Lineage.Has(o.Hole.After)
+		o.HasNextEpoch = donor.Epochs().Has(o.Hole.After)
 		laterLeader := !o.Twin && slices.ContainsFunc(h.Headers, func(d block.Block) bool {
 			return d.Base == b.Base && d.WrittenEpoch > b.Epoch && d.WrittenEpoch <= o.Hole.After
 		})

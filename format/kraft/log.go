@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"kafsck/batch"
+	"kafsck/internal/lists"
 	"kafsck/internal/wire"
 )
 
@@ -209,6 +210,11 @@ const (
 type Broker struct {
 	ID     int32
 	Events []BrokerEvent // in metadata order; the last is the current state
+}
+
+// EventsIn returns the events with a metadata offset from first through last.
+func (b *Broker) EventsIn(first, last int64) []BrokerEvent {
+	return lists.Between(b.Events, first, last, func(e *BrokerEvent) int64 { return e.Offset })
 }
 
 // EventKind says what happened to a broker.

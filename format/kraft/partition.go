@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/format/schema"
+	"kafsck/internal/lists"
 	"kafsck/internal/wire"
 )
 
@@ -228,3 +229,18 @@ func (p *replayer) clearELR(at origin, name string) error {
 	}
 	return nil
 }
+
+// ChangesFrom returns the changes of a partition from the first one with a leader epoch >= e. Kafka never lowers that epoch.
+func ChangesFrom(changes []Change, e int32) []Change { return lists.From(changes, e, leaderEpochOf) }
+
+// ChangesIn returns those changes of a partition that have the leader epoch e.
+func ChangesIn(changes []Change, e int32) []Change {
+	return lists.Between(changes, e, e, leaderEpochOf)
+}
+
+// ChangesAfter returns those changes of a partition that have a leader epoch above e.
+func ChangesAfter(changes []Change, e int32) []Change {
+	return changes[len(lists.Through(changes, e, leaderEpochOf)):]
+}
+
+func leaderEpochOf(c *Change) int32 { return c.LeaderEpoch }

@@ -25,7 +25,7 @@ func leaderEpochs(s *restorecall.Partition, own *model.Copy) epoch.Log {
 		history = append(history, epoch.Entry{Epoch: e.Epoch, StartOffset: e.Start})
 	}
 	end := s.Log.End
-	if own != nil && isRunning(own) && own.Log.Lineage.Latest() >= history.Latest() {
+	if own != nil && isRunning(own) && own.Log.Epochs().Latest() >= history.Latest() {
 		end = max(end, own.Log.LogEndOffset)
 		for _, r := range own.Log.Lineage {
 			if r.Epoch > history.Latest() {

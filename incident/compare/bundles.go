@@ -106,7 +106,7 @@ func (m *missingDetail) uncompared(a, b *model.Copy, refinements *missingDetail)
 	p := m.Partition
 	for _, s := range a.Log.Uncompared(b.Log) {
 		// Old messages have no epochs that could show a fork.
-		decisive := a.Log.HasLegacy && a.Log.Lineage.At(s.From) < 0
+		decisive := a.Log.HasLegacy && a.Log.Epochs().At(s.From) < 0
 		if !decisive && (outOfScope(a, b, s) || outOfScope(b, a, s)) {
 			continue
 		}

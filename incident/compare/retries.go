@@ -74,5 +74,5 @@ func (t twins) laterLeadersHadOriginal(changes []kraft.Change) bool {
 
 // knowsEpoch reports whether the batches or the checkpoint of a log have an epoch.
 func knowsEpoch(l *replica.Log, e int32) bool {
-	return l.Lineage.Has(e) || epoch.Cache(l.Checkpoint).Has(e)
+	return l.Epochs().Has(e) || epoch.Cache(l.Checkpoint).Has(e)
 }

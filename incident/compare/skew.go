@@ -114,7 +114,7 @@ func CopiedLater(p *model.Partition, log, holder *model.Copy, from, to int64) (b
 // continuesLog reports whether the records that holder has from an offset on can continue a log. Both must have the
 // same history up to the end of that log, and no election may have replaced those records.
 func continuesLog(p *model.Partition, log, holder *model.Copy, from int64) bool {
-	epochs := holder.Log.Lineage.In(from, math.MaxInt64)
+	epochs := holder.Log.Epochs().In(from, math.MaxInt64)
 	if len(epochs) == 0 {
 		return true
 	}
@@ -190,7 +190,7 @@ func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Go
 func mayHaveLostLater(known *knownfile.List, p *model.Partition, leader *model.Copy, offset int64) bool {
 	isLater := func(r knownfile.Range) bool { return !r.AtRisk && r.From != nil && *r.From > offset }
 	listsLater := func(f *knownfile.Partition) bool { return slices.ContainsFunc(f.Ranges, isLater) }
-	return model.UncleanAfter(p, leader.Log.Lineage.At(offset)) || slices.ContainsFunc(known.Of(p.Cluster.ID, p.TopicID, p.Name), listsLater)
+	return model.UncleanAfter(p, leader.Log.Epochs().At(offset)) || slices.ContainsFunc(known.Of(p.Cluster.ID, p.TopicID, p.Name), listsLater)
 }
 
 // markCopySkew marks a divergence that comes from the moments at which its two logs were copied.

@@ -28,7 +28,7 @@ func (j judge) lostOwnRecords(run *model.Run) bool {
 		return false
 	}
 	for _, c := range j.ReadableLive() {
-		knowsNext := c.Log.Lineage.Has(next.LeaderEpoch) || c.Log.Credible().Has(next.LeaderEpoch)
+		knowsNext := c.Log.Epochs().Has(next.LeaderEpoch) || c.Log.Credible().Has(next.LeaderEpoch)
 		if isElected && knowsNext {
 			return j.hasRecordsFrom(e, model.StartOrLogEnd(c, e+1))
 		}

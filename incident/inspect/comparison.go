@@ -155,8 +155,8 @@ func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Sev
 	// If an entire epoch is missing from the leader's log, another broker led in the meantime. That is worse than a
 	// tail which the next leader had not fetched yet.
 	for _, e := range d.Sides[1].Epochs {
-		first := d.B.Log.Lineage.In(d.B.Log.LogStartOffset, d.From)
-		if !slices.Contains(first, e) && !p.Ruling.LeaderCopy.Log.Lineage.Has(e) {
+		first := d.B.Log.Epochs().In(d.B.Log.LogStartOffset, d.From)
+		if !slices.Contains(first, e) && !p.Ruling.LeaderCopy.Log.Epochs().Has(e) {
 			return finding.Damage, true
 		}
 	}
@@ -330,7 +330,7 @@ func reportLeaderBehind(p *model.Partition) {
 		}
 		return
 	}
-	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
+	if leader.Log.LatestEpoch() <= longest.B.Log.Epochs().Latest() {
 		addRangeFinding(p, finding.ReplicaAheadOfLeader, finding.Loss, longest.B, from, longest.To,
 			fmt.Sprintf("%s has %s more offsets than %s (%s) in the same leader epoch, so the leader lost the end of its log", longest.B.Broker.Label(), words.Comma(longest.To-from), describeLeader(p), words.Offsets(from, longest.To)), evidence...)
 		return

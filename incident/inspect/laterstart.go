@@ -50,7 +50,7 @@ func startDivergence(p *model.Partition, c, holder *model.Copy, s replica.Span) 
 	}
 	d.Ruled = p.Ruling.Judged && d.A == p.Ruling.LeaderCopy
 	d.Sides[d.Bad] = diff.Side{Index: d.Bad, From: s.From, To: s.From, Epochs: []int32{}}
-	d.Sides[1-d.Bad] = diff.Side{Index: 1 - d.Bad, From: s.From, To: s.To, Epochs: append([]int32{}, holder.Log.Lineage.In(s.From, s.To)...)}
+	d.Sides[1-d.Bad] = diff.Side{Index: 1 - d.Bad, From: s.From, To: s.To, Epochs: append([]int32{}, holder.Log.Epochs().In(s.From, s.To)...)}
 	return d
 }
 

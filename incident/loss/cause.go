@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/epoch"
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -86,7 +85,7 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 	// A holder kept the record while it followed later leaders, so those leaders had it too.
 	for _, h := range holders {
 		for _, r := range h.Log.Lineage {
-			if !leader.Log.Lineage.Has(r.Epoch) {
+			if !leader.Log.Epochs().Has(r.Epoch) {
 				e = max(e, r.Epoch)
 			}
 		}
@@ -163,7 +162,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 	crash := p.PendingCrash()
 	crashed := crash != nil && crash.Shortest != nil
 	if log == p.Ruling.LeaderCopy && !crashed {
-		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.CredibleLoaded(), e); ok {
+		if start, ok := log.Log.Epochs().Loaded.AtOrAfter(e); ok {
 			return start, true
 		}
 		return log.Log.LogEndOffset, true

@@ -239,7 +239,7 @@ func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss 
 func newestKnownEpoch(p *model.Partition) int32 {
 	newest := int32(-1)
 	for c := range p.ReadableCopies {
-		newest = max(newest, c.Log.Lineage.Latest())
+		newest = max(newest, c.Log.Epochs().Latest())
 		for _, e := range c.Log.Credible() {
 			newest = max(newest, e.Epoch)
 		}

@@ -57,7 +57,7 @@ func earlierElectionTraces(p *model.Partition) []model.Loss {
 // followsUncleanElections reports whether there were such elections, and a copy has batches from after the last one. A leader
 // that has written nothing has its own epoch only in leader-epoch-checkpoint, which may be damaged.
 func followsUncleanElections(p *model.Partition, c *model.Copy) bool {
-	latest := c.Log.Lineage.Latest()
+	latest := c.Log.Epochs().Latest()
 	return model.UncleanAfter(p, -1) && !model.UncleanAfter(p, latest)
 }
 
@@ -158,9 +158,7 @@ func hadNothingAbove(p *model.Partition, leader *model.Copy, elected *kraft.Chan
 	return known && end == offset && !mayHaveMoved
 }
 
-func hasEpoch(c *model.Copy, e int32) bool {
-	return c.Log.Lineage.Has(e) || c.Log.Credible().Has(e)
-}
+func hasEpoch(c *model.Copy, e int32) bool { return c.Log.Epochs().Known.Has(e) }
 
 func hasEpochBetween(c *model.Copy, from, to int32) bool {
 	for _, r := range c.Log.Lineage {

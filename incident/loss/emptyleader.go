@@ -62,8 +62,7 @@ func returnedWithNewDisk(p *model.Partition, elected *kraft.Change) bool {
 	if i < 0 || i >= len(before.Directories) || before.Directories[i].IsReservedDirectory() {
 		return false
 	}
-	return slices.ContainsFunc(broker.Events, func(e kraft.BrokerEvent) bool {
-		isRestart := e.Kind == kraft.Registered && before.Offset < e.Offset && e.Offset < elected.Offset
-		return isRestart && len(e.LogDirs) > 0 && !slices.Contains(e.LogDirs, before.Directories[i])
+	return slices.ContainsFunc(broker.EventsIn(before.Offset+1, elected.Offset-1), func(e kraft.BrokerEvent) bool {
+		return e.Kind == kraft.Registered && len(e.LogDirs) > 0 && !slices.Contains(e.LogDirs, before.Directories[i])
 	})
 }

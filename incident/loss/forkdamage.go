@@ -146,7 +146,7 @@ func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *bloc
 	if c.Log.HighWatermark != nil && !shareLater(c, leader, e) {
 		witnesses = append(witnesses, datedWatermark(p, c))
 	}
-	if clean := cleanElectionWitness(p, leader); clean != nil && cause != model.CauseUnclean {
+	if clean := cleanElectionWitness(p, leader, []int32{e}); clean != nil && cause != model.CauseUnclean {
 		witnesses = append(witnesses, clean)
 	}
 	for _, s := range rest {

@@ -49,14 +49,14 @@ func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (
 // records. That truncation cannot explain those that follow, and nothing shows a later one.
 func wentOnAfterTruncation(p *model.Partition, c *model.Copy, all []commitment.Ack, lastHeld int) bool {
 	l := c.Log
-	crashedSince := slices.ContainsFunc(p.Crashes, func(x model.Crash) bool { return x.Pending || x.InPlace || x.LeaderEpoch > l.Lineage.Latest() })
+	crashedSince := slices.ContainsFunc(p.Crashes, func(x model.Crash) bool { return x.Pending || x.InPlace || x.LeaderEpoch > l.Epochs().Latest() })
 	if crashedSince || endIsInDoubt(p, c) {
 		return false
 	}
 	passed := slices.ContainsFunc(all, func(a commitment.Ack) bool { return a.Offset >= l.LogEndOffset && a.Order < lastHeld })
 	returned := slices.ContainsFunc(all, func(a commitment.Ack) bool { return a.Offset < l.LogEndOffset && a.Order == lastHeld })
 	for a := range reuses(all) {
-		if a.Order <= lastHeld && a.Offset < l.LogEndOffset && l.Lineage.At(a.Offset) == l.Lineage.Latest() {
+		if a.Order <= lastHeld && a.Offset < l.LogEndOffset && l.Epochs().At(a.Offset) == l.Epochs().Latest() {
 			return passed && returned
 		}
 	}
@@ -120,8 +120,8 @@ func mayHaveLostItsEnd(p *model.Partition, c *model.Copy) bool {
 func endIsInDoubt(p *model.Partition, c *model.Copy) bool {
 	l := c.Log
 	above := func(checkpoint *int64) bool { return checkpoint != nil && *checkpoint > l.LogEndOffset }
-	unexplainedElection := l.LatestEpoch() > l.Lineage.Latest() && (len(p.Changes) == 0 || p.Stale)
+	unexplainedElection := l.LatestEpoch() > l.Epochs().Latest() && (len(p.Changes) == 0 || p.Stale)
 	mayHaveCrashed := above(l.HighWatermark) || above(l.RecoveryPoint) || c.Disk.Window.LostPower
-	mayBeTruncated := unexplainedElection || model.UncleanAfter(p, l.Lineage.Latest())
+	mayBeTruncated := unexplainedElection || model.UncleanAfter(p, l.Epochs().Latest())
 	return l.Empty() || mayHaveCrashed || mayBeTruncated
 }

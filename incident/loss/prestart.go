@@ -40,7 +40,7 @@ func beforeKeptEnds(p *model.Partition, log *model.Copy, held []model.Loss) (tra
 			continue
 		}
 		start := *l.From
-		e := c.Log.Lineage.At(start)
+		e := c.Log.Epochs().At(start)
 		isEnd := c.State == replica.Prestart || model.IsLeftByTruncation(p, c, start, e)
 		beginsInOtherCopy := len(l.Epochs) > 0 && l.Epochs[0] != e
 		if !isEnd || beginsInOtherCopy {

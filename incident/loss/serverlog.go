@@ -92,7 +92,7 @@ func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool 
 // election without the lines of state-change.log, and without a clock.
 func boundEpochs(leader *model.Copy, t *truncation) {
 	if t.oldest < 0 {
-		t.oldest = leader.Log.Lineage.At(t.to - 1)
+		t.oldest = leader.Log.Epochs().At(t.to - 1)
 	}
 	next := epochAfter(leader, t.oldest)
 	if !t.isAnswered || next < 0 {

@@ -41,7 +41,7 @@ func shortNow(p *model.Partition, c *model.Copy) *shortLog {
 	}
 	w := datedWatermark(p, c)
 	s := &shortLog{own: c, end: l.LogEndOffset, watermark: w.Value, source: w.Source, FileTime: w.FileTime}
-	s.setEpochs(l.Lineage.Latest(), new(l.Credible().Latest()))
+	s.setEpochs(l.Epochs().Latest(), new(l.Credible().Latest()))
 	return s
 }
 
@@ -150,7 +150,7 @@ func (s *shortLog) provesRecords() bool { return s.hasEpochFile && !s.mayBeOutda
 
 // isRedundantTo reports whether a copy proves all the missing records by its own high watermark.
 func (s *shortLog) isRedundantTo(c *model.Copy) bool {
-	return c.Log.HighWatermark != nil && *c.Log.HighWatermark >= s.watermark && c.Log.Lineage.At(s.watermark-1) == s.latestEpoch
+	return c.Log.HighWatermark != nil && *c.Log.HighWatermark >= s.watermark && c.Log.Epochs().At(s.watermark-1) == s.latestEpoch
 }
 
 // forkIn returns the offset from which on a log has an epoch that the missing records cannot have had. Without such an

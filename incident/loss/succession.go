@@ -24,6 +24,10 @@ func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
 	if isUnknown || crashedInPlace(p, e, math.MaxInt64) {
 		return nil
 	}
+	since := inSyncSince{epochBegan: -1, joined: map[int32]int64{}}
+	if p.Changes[first].LeaderEpoch == e {
+		since.epochBegan = p.Changes[first].Offset
+	}
 	for i := first + 1; i < len(p.Changes); i++ {
 		before := &p.Changes[i-1]
 		c := &p.Changes[i]
@@ -34,13 +38,40 @@ func cleanSuccession(p *model.Partition, e, until int32) (last *kraft.Change) {
 		case c.Unclean || mayHideElection(before, c):
 			return nil
 		case c.Leader < 0:
-		case mayHaveLostData(p, e, c), returnedWithNewDisk(p, c):
+		case mayHaveLostData(p, since.elected(before, c), c), returnedWithNewDisk(p, c):
 			return nil
 		default:
 			last = c
 		}
+		since.add(before, c)
 	}
 	return last
+}
+
+// inSyncSince has the metadata offsets from which on a restart can have cost a broker records of an epoch. A restart
+// before it last joined the ISR does not count, because it had caught up by then.
+type inSyncSince struct {
+	epochBegan int64 // -1 if the metadata begin later
+	joined     map[int32]int64
+}
+
+func (s inSyncSince) add(before, c *kraft.Change) {
+	for _, id := range c.ISR {
+		if !slices.Contains(before.ISR, id) {
+			s.joined[id] = c.Offset
+		}
+	}
+}
+
+// elected returns that offset for the leader that c elects.
+func (s inSyncSince) elected(before, c *kraft.Change) int64 {
+	if c.HasCaughtUp(c.Leader, before) {
+		return c.Offset
+	}
+	if offset, hasJoined := s.joined[c.Leader]; hasJoined {
+		return offset
+	}
+	return s.epochBegan
 }
 
 // firstChangeOf returns the index of the change from which on the metadata show what followed epoch e, or -1.
@@ -48,7 +79,11 @@ func firstChangeOf(p *model.Partition, e int32) int {
 	if e >= 0 && e == epochBeforeSnapshot(p) {
 		return 0
 	}
-	return slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e })
+	rest := kraft.ChangesFrom(p.Changes, e)
+	if len(rest) == 0 || rest[0].LeaderEpoch != e {
+		return -1
+	}
+	return len(p.Changes) - len(rest)
 }
 
 // epochBeforeSnapshot returns the last epoch of which the metadata have expired, if they still show who had its committed
@@ -71,10 +106,11 @@ func mayHideElection(before, c *kraft.Change) bool {
 	return c.Uncertain || (c.FromSnapshot && !isNext)
 }
 
-// mayHaveLostData reports whether a cleanly elected leader may have lost records of epoch e or later in a crash.
-func mayHaveLostData(p *model.Partition, e int32, elected *kraft.Change) bool {
+// mayHaveLostData reports whether a cleanly elected leader may have lost records in a crash: as the leader, or in a
+// restart without a clean shutdown between a metadata offset and its election.
+func mayHaveLostData(p *model.Partition, since int64, elected *kraft.Change) bool {
 	crashed := crashedInPlace(p, elected.LeaderEpoch, max(elected.TimeMs+p.Cluster.Timing.Unflushed().LongestMs, firstWriteMs(p, elected.LeaderEpoch)))
-	return crashed || uncleanRestart(p, e, elected)
+	return crashed || p.Processes().Worst(elected.Leader, since, elected.Offset) > processes.BeganShutdown
 }
 
 // firstWriteMs returns the time of the first batch of an epoch, or 0. A crash that this batch has survived removed nothing
@@ -85,11 +121,12 @@ func firstWriteMs(p *model.Partition, e int32) int64 {
 	if !leader.Readable() {
 		return 0
 	}
-	first, found := lists.Find(leader.Log.Lineage, func(r epoch.Range) bool { return r.Epoch >= e })
-	switch {
-	case !found:
+	i := leader.Log.Epochs().FirstFrom(e)
+	if i == len(leader.Log.Lineage) {
 		return math.MaxInt64
-	case first.From > model.StartOrLogEnd(leader, e), first.From <= leader.Log.LogStartOffset && first.From > 0:
+	}
+	first := leader.Log.Lineage[i]
+	if first.From > model.StartOrLogEnd(leader, e) || (first.From <= leader.Log.LogStartOffset && first.From > 0) {
 		return 0
 	}
 	return leader.Log.EpochStarted[first.Epoch]
@@ -98,24 +135,34 @@ func firstWriteMs(p *model.Partition, e int32) int64 {
 // inheritsEpoch reports whether every leader after epoch e, up to epoch until, had all records of e: it had written them
 // itself, or had caught up with such a leader afterwards. No election then explains that it lacks some, so it has lost data.
 func inheritsEpoch(p *model.Partition, e, until int32) bool {
-	first := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e && c.Leader >= 0 })
-	if first < 0 {
+	led := firstWithLeader(p, e)
+	if led == nil {
 		return false
 	}
-	complete := []int32{p.Changes[first].Leader}
-	for i := first + 1; i < len(p.Changes) && p.Changes[i].LeaderEpoch <= until; i++ {
+	complete := []int32{led.Leader}
+	for i := len(p.Changes) - len(kraft.ChangesAfter(p.Changes, e)); i < len(p.Changes) && p.Changes[i].LeaderEpoch <= until; i++ {
 		c := &p.Changes[i]
-		if c.Leader < 0 || c.LeaderEpoch == e {
+		if c.Leader < 0 {
 			continue
 		}
 		if !slices.Contains(complete, c.Leader) {
 			return false
 		}
 		if !c.LeaderWritten { // a follower joins the ISR only once it has reached the start of the current epoch
-			complete = append(complete, lists.Without(c.ISR, func(id int32) bool { return slices.Contains(p.Changes[i-1].ISR, id) })...)
+			complete = lists.AppendNew(complete, lists.Without(c.ISR, func(id int32) bool { return slices.Contains(p.Changes[i-1].ISR, id) })...)
 		}
 	}
 	return true
+}
+
+// firstWithLeader returns the first change of an epoch in which some broker leads, or nil.
+func firstWithLeader(p *model.Partition, e int32) *kraft.Change {
+	for c := range lists.Pointers(kraft.ChangesIn(p.Changes, e)) {
+		if c.Leader >= 0 {
+			return c
+		}
+	}
+	return nil
 }
 
 // crashedInPlace reports whether the leader of an epoch may have crashed before a time, and then led on in that epoch.
@@ -125,18 +172,15 @@ func crashedInPlace(p *model.Partition, e int32, beforeMs int64) bool {
 		return true
 	}
 	// Crashes lists only those that are certain, and that no in-sync replica survived.
-	for i := range p.Changes {
-		c := &p.Changes[i]
-		if c.LeaderEpoch != e {
-			continue
-		}
+	changes := kraft.ChangesFrom(p.Changes, e)
+	for i := 0; i < len(changes) && changes[i].LeaderEpoch == e; i++ {
+		c := &changes[i]
 		until := int64(math.MaxInt64)
-		if i+1 < len(p.Changes) {
-			until = p.Changes[i+1].Offset
+		if i+1 < len(changes) {
+			until = changes[i+1].Offset
 		}
-		for _, run := range p.Cluster.Runs[c.Leader] {
-			isReplaced := c.Offset < run.Replaced.Offset && run.Replaced.Offset < until
-			if !isReplaced || p.Processes().Ending(&run) <= processes.BeganShutdown {
+		for run := range lists.Pointers(p.Processes().Timeline.ReplacedBetween(c.Leader, c.Offset, until)) {
+			if p.Processes().Ending(run) <= processes.BeganShutdown {
 				continue
 			}
 			if seenMs, _ := clusterstate.LastSeenMs(p.Cluster.State, p.Cluster.Timing, run.Registered.Offset, run.Down.Offset, run.Down.TimeMs); seenMs < beforeMs {
@@ -171,13 +215,11 @@ func withdrawRefuted(losses []model.Loss) {
 
 // epochAfter returns the first leader epoch above e that a log knows, or -1.
 func epochAfter(log *model.Copy, e int32) int32 {
-	next := int32(-1)
-	for _, x := range slices.Concat(log.Log.CredibleLoaded(), log.Log.Lineage.Rebuild()) {
-		if x.Epoch > e && (next < 0 || x.Epoch < next) {
-			next = x.Epoch
-		}
+	listed, written := log.Log.CredibleLoaded().EpochAfter(e), log.Log.Epochs().Rebuilt().EpochAfter(e)
+	if listed < 0 || written < 0 {
+		return max(listed, written)
 	}
-	return next
+	return min(listed, written)
 }
 
 // lastToShorten returns the last epoch whose leader can have removed the end of epoch e from a log. That is the next one
@@ -186,6 +228,9 @@ func lastToShorten(log *model.Copy, e int32) int32 {
 	if next := epochAfter(log, e); next >= 0 {
 		return next
 	}
+	if log.Log.LatestEpoch() <= e {
+		return math.MaxInt32
+	}
 	beginsAtEnd := func(x epoch.Entry) bool { return x.Epoch > e && x.StartOffset == log.Log.LogEndOffset }
 	if x, found := lists.Find(log.Log.Credible(), beginsAtEnd); found {
 		return x.Epoch
@@ -193,16 +238,18 @@ func lastToShorten(log *model.Copy, e int32) int32 {
 	return math.MaxInt32
 }
 
-// cleanElectionWitness prepares, for each epoch that has ended, the proof that every election since was clean. Stale
+// cleanElectionWitness prepares, for each of the epochs that has ended, the proof that every election since was clean. Stale
 // metadata cannot prove that, because they may lack an unclean election.
-func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Witness {
+func cleanElectionWitness(p *model.Partition, leader *model.Copy, epochs []int32) commitment.Witness {
 	if p.Stale || p.Metadata.Part == nil {
 		return nil
 	}
 	w := &commitment.CleanElection{Source: p.Cluster.State.Source.Name, Numbering: p.Cluster.Numbering(), Files: p.Cluster.State.Source.Files, After: map[int32]commitment.CleanSuccession{}}
-	for _, e := range epochsWithLeader(p) {
-		next, clean := nextElection(p, e)
-		if next == nil || (!clean && !stillFollows(p, leader, next)) {
+	doubts := lastDoubtsOf(p, leader)
+	for _, e := range epochs {
+		next := nextElection(p, e)
+		clean := doubts.epoch <= e
+		if next == nil || (!clean && !doubts.stillFollows(leader, next)) {
 			continue
 		}
 		until := next.LeaderEpoch
@@ -236,23 +283,10 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 	return w
 }
 
-// epochsWithLeader returns the epochs in which the metadata show that some broker led, in ascending order.
-func epochsWithLeader(p *model.Partition) (epochs []int32) {
-	if e := epochBeforeSnapshot(p); e >= 0 {
-		epochs = append(epochs, e)
-	}
-	for _, c := range p.Changes {
-		if c.Leader >= 0 {
-			epochs = append(epochs, c.LeaderEpoch)
-		}
-	}
-	return lists.Distinct(epochs)
-}
-
 // olderTail counts the offsets below start if a log has only epochs before e there. A replica that stops with unreplicated
 // records can be elected from the ELR without ever having followed the leader of e.
 func olderTail(log *model.Copy, e int32, start int64) int64 {
-	last := log.Log.Lineage.At(start - 1)
+	last := log.Log.Epochs().At(start - 1)
 	if log.Log.Sparse { // the cleaner may have removed that batch
 		last = log.EpochAt(start - 1)
 	}
@@ -266,66 +300,52 @@ func olderTail(log *model.Copy, e int32, start int64) int64 {
 // begin. It is nil if there is none, or if retention or compaction may have moved that beginning.
 func firstElectionIn(p *model.Partition, log *model.Copy, e int32) (*kraft.Change, int64) {
 	lineage := log.Log.Lineage
-	i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return r.Epoch > e })
-	if i <= 0 || lineage[i-1].To != lineage[i].From {
+	i := log.Log.Epochs().FirstFrom(e + 1)
+	if i == 0 || i == len(lineage) || lineage[i-1].To != lineage[i].From {
 		return nil, 0
 	}
-	run := lineage[i]
-	k := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == run.Epoch && c.Leader >= 0 })
-	if k < 0 {
-		return nil, 0
-	}
-	return &p.Changes[k], run.From
+	return firstWithLeader(p, lineage[i].Epoch), lineage[i].From
 }
+
+// lastDoubts has the last changes of a partition that were, or may have been, unclean. A field is the lowest value of its
+// type if there is none.
+type lastDoubts struct {
+	epoch  int32 // of such an election
+	offset int64 // of such a change, unless it certainly elected the broker of the leading log
+}
+
+func lastDoubtsOf(p *model.Partition, leader *model.Copy) lastDoubts {
+	d := lastDoubts{math.MinInt32, math.MinInt64}
+	for c := range lists.Pointers(p.Changes) {
+		if isElection(c) && (c.Unclean || c.Uncertain) {
+			d.epoch = c.LeaderEpoch
+		}
+		if c.Uncertain || (c.Unclean && c.Leader != leader.Broker.ID) {
+			d.offset = c.Offset
+		}
+	}
+	return d
+}
+
+func isElection(c *kraft.Change) bool { return c.LeaderWritten && c.Leader >= 0 }
 
 // stillFollows reports whether a log continues the epoch of a clean election, and lacks what that election dropped. A
 // later unclean election could have brought those records back, unless it elected this same replica.
-func stillFollows(p *model.Partition, log *model.Copy, elected *kraft.Change) bool {
-	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
-		mayBringBack := c.Uncertain || (c.Unclean && c.Leader != log.Broker.ID)
-		return c.Offset >= elected.Offset && mayBringBack
-	})
+func (d lastDoubts) stillFollows(log *model.Copy, elected *kraft.Change) bool {
+	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && d.offset < elected.Offset
 }
 
-// nextElection returns the first election of a leader after epoch e, and whether it and all later ones were clean. It
-// returns nil if there was none, or if the metadata do not go back to e.
-func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) {
-	clean = true
-	reached := firstChangeOf(p, e) == 0
-	for c := range lists.Pointers(p.Changes) {
-		reached = reached || c.LeaderEpoch == e
-		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
-			continue
-		}
-		if !reached {
-			return nil, false
-		}
-		if next == nil {
-			next = c
-		}
-		clean = clean && !c.Unclean && !c.Uncertain
+// nextElection returns the first election of a leader after epoch e. It returns nil if there was none, or if the metadata
+// do not show that some broker led in e.
+func nextElection(p *model.Partition, e int32) *kraft.Change {
+	wasLed := firstWithLeader(p, e) != nil || (e >= 0 && e == epochBeforeSnapshot(p))
+	if !wasLed {
+		return nil
 	}
-	return next, clean
-}
-
-// uncleanRestart reports whether the next leader restarted without a clean shutdown between the start of epoch e
-// and its election. It may then have lost records that it had not flushed. A restart before it last joined the ISR does
-// not count, because it had caught up by then.
-func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
-	from := int64(-1)
-	for _, c := range p.Changes {
-		if c.LeaderEpoch == e {
-			from = c.Offset
-			break
+	for c := range lists.Pointers(kraft.ChangesAfter(p.Changes, e)) {
+		if isElection(c) {
+			return c
 		}
 	}
-	for i := 1; i < len(p.Changes) && p.Changes[i].Offset <= next.Offset; i++ {
-		c := &p.Changes[i]
-		before := &p.Changes[i-1]
-		hasJoined := slices.Contains(c.ISR, next.Leader) && !slices.Contains(before.ISR, next.Leader)
-		if (hasJoined && c.Offset < next.Offset) || c.HasCaughtUp(next.Leader, before) {
-			from = max(from, c.Offset)
-		}
-	}
-	return p.Processes().Worst(next.Leader, from, next.Offset) > processes.BeganShutdown
+	return nil
 }

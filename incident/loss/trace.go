@@ -308,7 +308,7 @@ func forkReachesEnd(p *model.Partition, log *model.Copy, traces []model.Loss) bo
 		if !c.Unclean {
 			return false
 		}
-		hasNotWrittenSince := log.Log.Lineage.Latest() < c.LeaderEpoch
+		hasNotWrittenSince := log.Log.Epochs().Latest() < c.LeaderEpoch
 		return hasNotWrittenSince || slices.ContainsFunc(p.Losses, reaches) || slices.ContainsFunc(traces, reaches)
 	})
 }

@@ -80,16 +80,18 @@ func (a *account) gradeUncopied(h *model.Copy, s replica.Span) (out []model.Loss
 	if h.Log.HighWatermark != nil {
 		witnesses = append(witnesses, datedWatermark(p, h))
 	}
-	if w := cleanElectionWitness(p, a.leader); w != nil {
-		witnesses = append(witnesses, w)
-	}
-	cuts := append(witnesses.Cuts(s.From, s.To), s.To)
+	cuts := []int64{s.To}
+	epochs := append(h.Log.Epochs().In(s.From, s.To), h.EpochAt(s.From))
 	for _, e := range h.Log.CredibleLoaded() {
 		if s.From < e.StartOffset && e.StartOffset < s.To {
 			cuts = append(cuts, e.StartOffset)
+			epochs = append(epochs, e.Epoch)
 		}
 	}
-	for _, to := range lists.Distinct(cuts) {
+	if w := cleanElectionWitness(p, a.leader, epochs); w != nil {
+		witnesses = append(witnesses, w)
+	}
+	for _, to := range lists.Distinct(append(cuts, witnesses.Cuts(s.From, s.To)...)) {
 		e := h.EpochAt(s.From)
 		evidence := witnesses.Hear(&commitment.Piece{From: s.From, To: to, Epoch: e, MaxTimestamp: -1, Copies: []int{h.Index}})
 		t := trace(s.From, to, model.CauseUnknown, evidence...)

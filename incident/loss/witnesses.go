@@ -38,7 +38,7 @@ func (j *Finder) witnesses(leader *model.Copy, holders []*model.Copy, gone map[i
 	if err != nil {
 		return nil, err
 	}
-	witnesses = append(witnesses, isr, cleanElectionWitness(j.p, leader))
+	witnesses = append(witnesses, isr, cleanElectionWitness(j.p, leader, epochsOfGone(holders, gone)))
 	if anyGone(gone) {
 		witnesses = append(witnesses, shortLogWitnesses(j.p, holders)...)
 		witnesses = append(witnesses, storedGradeWitnesses(j.p, leader, holders)...)
@@ -55,6 +55,16 @@ func (j *Finder) witnesses(leader *model.Copy, holders []*model.Copy, gone map[i
 	}
 	// A function above returns nil if the inputs have no such witness.
 	return slices.DeleteFunc(append(witnesses, acks), func(w commitment.Witness) bool { return w == nil }), nil
+}
+
+// epochsOfGone returns the leader epochs of the records in gone.
+func epochsOfGone(holders []*model.Copy, gone map[int][]diff.Gone) (epochs []int32) {
+	for _, h := range holders {
+		for _, g := range gone[h.Index] {
+			epochs = append(epochs, h.Log.Epochs().In(g.From, g.To)...)
+		}
+	}
+	return lists.Distinct(epochs)
 }
 
 func anyGone(gone map[int][]diff.Gone) bool {
@@ -91,7 +101,7 @@ func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.
 				}
 				s := commitment.EpochSpan{Span: commitment.Span{From: max(g.From, e.StartOffset), To: min(g.To, to)}, Epoch: e.Epoch}
 				if s.From < s.To {
-					gaps = lists.AppendNew(gaps, s)
+					gaps = append(gaps, s)
 				}
 			}
 		}
@@ -100,7 +110,7 @@ func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.
 		return nil
 	}
 	d := datedWatermark(p, leader)
-	return &commitment.GapBelowWatermark{Broker: d.Broker, Value: d.Value, Source: d.Source, Gaps: gaps, FileTime: d.FileTime}
+	return &commitment.GapBelowWatermark{Broker: d.Broker, Value: d.Value, Source: d.Source, Gaps: lists.WithoutRepeats(gaps), FileTime: d.FileTime}
 }
 
 // watermarkWitness uses the high watermark of one holder as evidence.
@@ -116,8 +126,8 @@ func watermarkWitness(p *model.Partition, leader, c *model.Copy, holders []*mode
 			return nil, err
 		}
 		for _, s := range conflicts {
-			mine := c.Log.Lineage.At(s.From)
-			isInSameEpoch := mine >= 0 && o.Log.Lineage.At(s.From) == mine
+			mine := c.Log.Epochs().At(s.From)
+			isInSameEpoch := mine >= 0 && o.Log.Epochs().At(s.From) == mine
 			if isInSameEpoch || shareLater(c, o, mine) {
 				w.Silent = append(w.Silent, commitment.Span{From: s.From, To: s.To})
 			}
@@ -154,8 +164,8 @@ func epochsBegan(p *model.Partition, c *model.Copy) map[int32]int64 {
 // shareLater reports whether two logs have a common epoch newer than e in their
 // batches.
 func shareLater(a, b *model.Copy, e int32) bool {
-	for _, r := range a.Log.Lineage {
-		if r.Epoch > e && b.Log.Lineage.Has(r.Epoch) {
+	for _, r := range a.Log.Lineage[a.Log.Epochs().FirstFrom(e):] {
+		if r.Epoch > e && b.Log.Epochs().Has(r.Epoch) {
 			return true
 		}
 	}
@@ -240,6 +250,10 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	}
 	w := &commitment.ISRHistory{Source: m.Source.Name, Numbering: m.Source.Numbering, Files: m.Source.Files, Epochs: map[int32][]commitment.ISRWindow{}}
 	changes := p.Changes
+	settings := lists.Filter(m.Configs, func(cfg kraft.ConfigChange) bool {
+		ofOtherTopic := cfg.ResourceType == kraft.ResourceTopic && cfg.ResourceName != p.Metadata.Topic.Name
+		return cfg.Name == clusterstate.MinISR && !cfg.FromSnapshot && !ofOtherTopic
+	})
 	for i := range changes {
 		c := &changes[i]
 		if c.Leader < 0 || c.Uncertain {
@@ -252,10 +266,8 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		// A change of min.insync.replicas inside the window cuts it in two.
 		type cut struct{ offset, ms int64 }
 		cuts := []cut{{c.Offset, c.TimeMs}}
-		for _, cfg := range m.Configs {
-			inside := cfg.Offset > c.Offset && cfg.Offset < endOffset && !cfg.FromSnapshot
-			ofOtherTopic := cfg.ResourceType == kraft.ResourceTopic && cfg.ResourceName != p.Metadata.Topic.Name
-			if inside && cfg.Name == clusterstate.MinISR && !ofOtherTopic {
+		for _, cfg := range settings {
+			if cfg.Offset > c.Offset && cfg.Offset < endOffset {
 				cuts = append(cuts, cut{cfg.Offset, cfg.TimeMs})
 			}
 		}

@@ -64,7 +64,7 @@ func divergenceOf(p *model.Partition, m *model.Missed) model.Divergence {
 		d.Bad = 0
 	}
 	d.Ruled = p.Ruling.Judged && d.A == p.Ruling.LeaderCopy
-	d.Sides[d.Bad] = diff.Side{Index: d.Bad, From: from, To: to, Epochs: holder.Log.Lineage.In(from, to)}
+	d.Sides[d.Bad] = diff.Side{Index: d.Bad, From: from, To: to, Epochs: holder.Log.Epochs().In(from, to)}
 	d.Sides[1-d.Bad] = diff.Side{Index: 1 - d.Bad, From: from, To: from, Epochs: []int32{}}
 	return d
 }

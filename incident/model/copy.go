@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/epoch"
 	"kafsck/incident/check"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
@@ -163,14 +162,14 @@ type CopyRef struct {
 // EpochAt returns the leader epoch of an offset, or -1 if it is unknown. If compaction has removed the batch, the
 // answer comes from leader-epoch-checkpoint.
 func (c *Copy) EpochAt(offset int64) int32 {
-	if at := c.Log.Lineage.At(offset); at >= 0 || offset >= c.Log.LogEndOffset {
+	if at := c.Log.Epochs().At(offset); at >= 0 || offset >= c.Log.LogEndOffset {
 		return at
 	}
 	return c.Log.CredibleLoaded().EpochFor(offset)
 }
 
 func StartAtOrAfter(c *Copy, e int32) (int64, bool) {
-	return epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Credible(), e)
+	return c.Log.Epochs().Known.AtOrAfter(e)
 }
 
 // StartOrLogEnd is StartAtOrAfter, or the log end offset if the copy has no such epoch.

@@ -24,8 +24,8 @@ func (p *Partition) DeletedIn(c *Copy) int64 {
 			continue
 		}
 		to := min(first.StartOffset, p.ExtentOf(other).ProvedDeletion(), c.Log.LogEndOffset)
-		own := c.Log.Lineage.At(to - 1)
-		isSameHistory := own == first.Epoch || own == other.Log.Lineage.At(to-1)
+		own := c.Log.Epochs().At(to - 1)
+		isSameHistory := own == first.Epoch || own == other.Log.Epochs().At(to-1)
 		if own >= 0 && isSameHistory {
 			below = max(below, to)
 		}

@@ -338,7 +338,7 @@ func (e *Epochs) leaderKnows(p *Partition) {
 		if c.Copy != p.Ruling.LeaderCopy || !c.Copy.Broker.Is(last.Leader) || c.Malformed != nil || c.Copy.Log.HasLegacy {
 			continue
 		}
-		if epoch.Cache(c.Written).Has(last.LeaderEpoch) || c.Copy.Log.Lineage.Has(last.LeaderEpoch) {
+		if epoch.Cache(c.Written).Has(last.LeaderEpoch) || c.Copy.Log.Epochs().Has(last.LeaderEpoch) {
 			continue
 		}
 		c.Differences = append(c.Differences, epoch.Difference{Kind: LeaderUnknown, Epoch: last.LeaderEpoch, StartOffset: c.Copy.Log.LogEndOffset, Legitimate: true,

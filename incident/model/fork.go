@@ -46,7 +46,7 @@ func (p *Partition) leaderEndsEpochsOf(c *Copy) bool {
 	case !r.Judged || r.LeaderCopy.End != EndFinal:
 		return false
 	case r.Basis == LeaderByMetadata:
-		return p.PendingCrash() == nil && p.Metadata.Last().LeaderEpoch > c.Log.Lineage.Latest()
+		return p.PendingCrash() == nil && p.Metadata.Last().LeaderEpoch > c.Log.Epochs().Latest()
 	}
 	return r.Basis == LeaderByFlag
 }

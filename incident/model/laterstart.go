@@ -137,7 +137,7 @@ func (p *Partition) inSyncUntilMs(c *Copy, since int32) (leftMs, ledMs int64) {
 
 // epochBelow returns the leader epoch of a copy's last record below an offset, or -1.
 func epochBelow(c *Copy, offset int64) int32 {
-	return max(c.Log.Lineage.At(offset-1), c.Log.Credible().EpochFor(offset-1))
+	return max(c.Log.Epochs().At(offset-1), c.Log.Credible().EpochFor(offset-1))
 }
 
 // mayBeUndoneByElection reports whether a lagging replica was elected after a copy can have deleted the records that a holder has

@@ -117,7 +117,7 @@ func (p *Partition) deletionBeforeFetch(c *Copy, x *extent.Extent) extent.Claim 
 }
 
 func (e *lateEntry) judge() (extent.Strength, string) {
-	if e.c.Log.Lineage.At(e.StartOffset-1) > e.Epoch {
+	if e.c.Log.Epochs().At(e.StartOffset-1) > e.Epoch {
 		return extent.Refuted, "the batches before the entry have a later epoch"
 	}
 	isCurrent := isLineCurrent(e.c, e.x)
@@ -255,7 +255,7 @@ func (e *lateEntry) cutsEpoch() bool { return cutsEpochOf(e.c, e.Entry) }
 func cutsEpochOf(c *Copy, e epoch.Entry) bool {
 	l := c.Log
 	beginsSegment := slices.ContainsFunc(l.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == e.StartOffset })
-	return !beginsSegment && len(l.Segments) > 0 && l.Lineage.At(min(e.StartOffset, l.LogEndOffset)-1) == e.Epoch
+	return !beginsSegment && len(l.Segments) > 0 && l.Epochs().At(min(e.StartOffset, l.LogEndOffset)-1) == e.Epoch
 }
 
 func (e *lateEntry) hasLed() bool { return e.p.hasLed(e.c, e.Epoch) }
@@ -321,7 +321,7 @@ func firstListedOffset(c *Copy) int64 {
 		return file[0].StartOffset
 	}
 	end := c.Log.LogEndOffset
-	if slices.Equal(c.Log.Checkpoint, []epoch.Entry{{Epoch: c.Log.Lineage.Latest(), StartOffset: end}}) {
+	if slices.Equal(c.Log.Checkpoint, []epoch.Entry{{Epoch: c.Log.Epochs().Latest(), StartOffset: end}}) {
 		return end
 	}
 	return -1

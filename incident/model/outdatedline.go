@@ -38,7 +38,7 @@ func (p *Partition) doubtLine(c *Copy, line int64) (claim extent.Claim, isDoubte
 
 // fitsBatches reports whether the batches below a line have the epoch that leader-epoch-checkpoint gives them, or are gone.
 func fitsBatches(c *Copy, line int64, hidden int32) bool {
-	own := c.Log.Lineage.At(line - 1)
+	own := c.Log.Epochs().At(line - 1)
 	return own == hidden || own < 0
 }
 
@@ -63,7 +63,7 @@ func (p *Partition) isDeletedElsewhere(c *Copy, line int64, hidden int32) bool {
 	}
 	return slices.ContainsFunc(p.witnesses(c), func(other *Copy) bool {
 		first, hasEntry := firstEntry(other)
-		hadRecords := other.Log.Lineage.Has(hidden) || (hasEntry && first.Epoch >= hidden && !other.Log.DivergesFrom(c.Log))
+		hadRecords := other.Log.Epochs().Has(hidden) || (hasEntry && first.Epoch >= hidden && !other.Log.DivergesFrom(c.Log))
 		theirs, _ := checkpointedStart(other)
 		// After a crash, several followers can have the same outdated line.
 		isByLine := theirs >= line && other.Log.Partition.LogDir.CleanShutdown
@@ -77,7 +77,7 @@ func (p *Partition) isServedElsewhere(c *Copy, line int64, hidden int32) bool {
 		return true
 	}
 	return slices.ContainsFunc(p.witnesses(c), func(other *Copy) bool {
-		return other.Log.LogStartOffset < line && other.Log.Lineage.At(line-1) == hidden
+		return other.Log.LogStartOffset < line && other.Log.Epochs().At(line-1) == hidden
 	})
 }
 

@@ -66,7 +66,7 @@ func (p *Partition) wasCutBeforeRestart(c *Copy) bool {
 	if written.IsZero() || at < 1 || p.Changes[at-1].Leader >= 0 {
 		return false
 	}
-	if first, ok := firstEntry(c); ok && c.Log.Lineage.At(first.StartOffset-1) == latest { // the deleted records are from after that start
+	if first, ok := firstEntry(c); ok && c.Log.Epochs().At(first.StartOffset-1) == latest { // the deleted records are from after that start
 		return false
 	}
 	isFromElection := c.Broker.Is(p.Changes[at].Leader) && written.Add(-CopySlack).UnixMilli() <= p.Changes[at].TimeMs

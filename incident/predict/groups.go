@@ -37,7 +37,7 @@ func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *model.Ca
 // in the history of the epoch in which it committed. That epoch comes from the commit, or else from its time. If
 // neither gives it, guess is set.
 func (w *leaderPrediction) readLostRecords(out *model.Candidacy, c *topics.Commit) (gone, guess bool) {
-	if c.LeaderEpoch >= 0 && out.Copy.Log.Lineage.At(c.Offset-1) == c.LeaderEpoch {
+	if c.LeaderEpoch >= 0 && out.Copy.Log.Epochs().At(c.Offset-1) == c.LeaderEpoch {
 		return false, false
 	}
 	e, known := w.placedAt(c)

@@ -116,8 +116,8 @@ func (s *ackSample) compare(partition string, log *replica.Log) {
 		case len(here) == 0 || (value == "" && here[0].TimeMs == 0):
 		case slices.ContainsFunc(here, func(a commitment.Ack) bool { return a.IsOf(r.Value, r.Timestamp, log.Comparable) }):
 			s.same++
-			s.hasOtherClock = s.hasOtherClock || (isOff && matchedEpoch == log.Lineage.At(r.Offset))
-			matchedEpoch = log.Lineage.At(r.Offset)
+			s.hasOtherClock = s.hasOtherClock || (isOff && matchedEpoch == log.Epochs().At(r.Offset))
+			matchedEpoch = log.Epochs().At(r.Offset)
 			isOff = false
 		default:
 			late := here[0].TimeMs - r.Timestamp

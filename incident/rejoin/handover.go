@@ -16,7 +16,7 @@ func hasHandedOver(p *model.Partition, c *model.Copy) bool {
 	if !isServed || !isIntact || len(p.Losses) == 0 {
 		return false
 	}
-	epoch := c.Log.Lineage.Latest()
+	epoch := c.Log.Epochs().Latest()
 	hadUnclean := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > epoch })
 	hadCrash := slices.ContainsFunc(p.Crashes, func(x model.Crash) bool { return x.Pending || x.LeaderEpoch > epoch })
 	isTail := func(l model.Loss) bool {

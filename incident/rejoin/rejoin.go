@@ -83,7 +83,7 @@ func truncatedFiles(p *model.Partition, own *model.Copy) (names []string) {
 			continue
 		}
 		for _, s := range c.Log.Segments {
-			e := c.Log.Lineage.At(s.BaseOffset)
+			e := c.Log.Epochs().At(s.BaseOffset)
 			if e >= 0 && model.IsLeftByTruncation(p, c, s.BaseOffset, e) && !isKept(own, s) {
 				names = append(names, s.Log.Name)
 			}

@@ -325,7 +325,7 @@ func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int
 		return 0, false, false
 	}
 	for other := range p.ReadableCopies {
-		if other.Log.Lineage.Has(e) {
+		if other.Log.Epochs().Has(e) {
 			if met := epoch.Meet(lineage, other.Log.Lineage); met.Parted && met.Epochs[0] < e && met.Epochs[1] <= e {
 				return met.Offset, true, true
 			}

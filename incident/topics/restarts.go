@@ -34,13 +34,13 @@ func shortRestartsOf(p *model.Partition, leader *model.Copy, losses []model.Loss
 // continuesEpoch reports whether the leader has the epoch of a loss at its first offset. A loss that only a server log shows has
 // no epoch, but a single replica was still in that of its last batch.
 func continuesEpoch(p *model.Partition, leader *model.Copy, l *model.Loss) bool {
-	epoch := leader.Log.Lineage.At(*l.From)
+	epoch := leader.Log.Epochs().At(*l.From)
 	state := p.Metadata.Last()
 	if len(l.Epochs) > 0 || state == nil || len(state.Replicas) > 1 {
 		return slices.Contains(l.Epochs, epoch)
 	}
 	followsLoss := slices.ContainsFunc(p.Losses, func(x model.Loss) bool { return x.To != nil && *x.To == *l.From })
-	return !followsLoss && leader.Log.Lineage.At(*l.From-1) == epoch
+	return !followsLoss && leader.Log.Epochs().At(*l.From-1) == epoch
 }
 
 // batchBefore returns the time of the batch that ends at an offset, or 0. It also reports whether the log has that offset.

@@ -246,7 +246,7 @@ func (r *Readers) mayBeCleaned(epoch int32, from, to int64) bool {
 		return false
 	}
 	for c := range r.p.ReadableCopies {
-		if c.Log.Lineage.Has(epoch) && hasEveryOffset(c, from, to) {
+		if c.Log.Epochs().Has(epoch) && hasEveryOffset(c, from, to) {
 			return false
 		}
 	}

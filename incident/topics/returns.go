@@ -24,7 +24,7 @@ func returnsOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out
 		last := slices.Max(l.Epochs)
 		to := model.StartOrLogEnd(leader, last+1)
 		_, ms := electionAfter(p, leader, last)
-		if to > *l.From && !leader.Log.Lineage.Has(last) {
+		if to > *l.From && !leader.Log.Epochs().Has(last) {
 			out = append(out, leaderReturn{from: *l.From, to: to, timeMs: ms})
 		}
 	}

@@ -98,7 +98,7 @@ func wasReplicated(log *topics.TransactionLog, t *topics.LoggedTransaction) bool
 		return false
 	}
 	at := &t.Last
-	holders := lists.Filter(home.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.Lineage.At(at.Offset) == at.Epoch })
+	holders := lists.Filter(home.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.Epochs().At(at.Offset) == at.Epoch })
 	if slices.ContainsFunc(holders, func(c *model.Copy) bool { return isBelowWatermark(c, at) }) {
 		return true
 	}

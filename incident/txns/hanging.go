@@ -83,7 +83,7 @@ func (j *hanging) mayFetchMarker(c *model.Copy, t *transactions.Transaction) boo
 	isShort := c.Log.EndsBelowHighWatermark()
 	mayHaveLostEnd := !c.Log.Partition.LogDir.CleanShutdown && !c.Log.Partition.LogDir.InUse()
 	lastMs := max(t.LastMs, t.BeforeMs) // a producer can give its records older times
-	isRecent := lastMs >= c.Log.MaxTimestamp-j.opt.MaxTimeout.Milliseconds() && c.EpochAt(t.Last) == c.Log.Lineage.Latest()
+	isRecent := lastMs >= c.Log.MaxTimestamp-j.opt.MaxTimeout.Milliseconds() && c.EpochAt(t.Last) == c.Log.Epochs().Latest()
 	hasPeer := len(j.p.Live()) == 1 && model.HasUnreadPeer(j.p)
 	mayHaveLostEnd = mayHaveLostEnd && j.p.Cluster.State != nil // otherwise the other replicas are a guess too
 	isCut := j.lost.source.Inputs.PowerCutSign(j.p, c) != nil
@@ -107,10 +107,10 @@ func (c *CopyTransactions) holding(t *transactions.Transaction) *OpenTransaction
 	if c == nil {
 		return nil
 	}
-	for x := range lists.Pointers(c.Open) {
+	for x := range lists.Pointers(lists.Between(c.Open, t.First, t.First, func(x *OpenTransaction) int64 { return x.First })) {
 		// Another fork can have another transaction of the producer at the same offset.
 		hasSameBatch := x.FromSnapshot || t.FromSnapshot || (x.FirstEpoch == t.FirstEpoch && x.FirstMs == t.FirstMs)
-		if x.ProducerID == t.ProducerID && x.First == t.First && hasSameBatch {
+		if x.ProducerID == t.ProducerID && hasSameBatch {
 			return x
 		}
 	}

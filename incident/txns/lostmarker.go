@@ -23,9 +23,11 @@ type lostMarkers struct {
 	source *topics.Source
 	p      *model.Partition
 	copies []CopyTransactions
-	ended  map[*model.Copy][]transactions.Transaction // caches the results of endedIn
+	ended  map[*model.Copy]byProducer // caches the results of endedIn
 	errors []logdir.PathError
 }
+
+type byProducer = map[int64][]transactions.Transaction
 
 // heldMarker is a transaction whose marker was found in another copy.
 type heldMarker struct {
@@ -104,7 +106,7 @@ func (o *lostMarkers) truncatedSince(holder *model.Copy, x *transactions.Transac
 
 // lacksEnd reports whether x is open in this copy.
 func (c *CopyTransactions) lacksEnd(x *transactions.Transaction) bool {
-	return slices.ContainsFunc(c.Tally.Open, func(t transactions.Transaction) bool { return t.ProducerID == x.ProducerID && t.First == x.First })
+	return slices.ContainsFunc(c.OpenAt(x.First), func(t transactions.Transaction) bool { return t.ProducerID == x.ProducerID })
 }
 
 // nextEpoch returns the first leader epoch of c that began after the last record of x, or -1.
@@ -120,8 +122,12 @@ func nextEpoch(c *model.Copy, x *transactions.Transaction) int32 {
 // election keeps every marker that the coordinator saw acknowledged, and so does one that confirms the last leader.
 func uncleanElection(p *model.Partition, after int32) *kraft.Change {
 	last := int32(-1)
-	for change := range lists.Pointers(p.Changes) {
-		if change.Unclean && change.LeaderEpoch > after && change.Leader != last {
+	later := kraft.ChangesAfter(p.Changes, after)
+	for i := len(p.Changes) - len(later) - 1; i >= 0 && last < 0; i-- {
+		last = max(last, p.Changes[i].Leader)
+	}
+	for change := range lists.Pointers(later) {
+		if change.Unclean && change.Leader != last {
 			return change
 		}
 		if change.Leader >= 0 {
@@ -161,14 +167,13 @@ func (o *lostMarkers) marker(c *model.Copy, x *transactions.Transaction) (found 
 		if other.lacksEnd(x) {
 			continue
 		}
-		for _, t := range o.endedIn(other.Copy) {
+		for _, t := range o.endedIn(other.Copy)[x.ProducerID] {
 			// If the transaction has more records in the other copy, that copy may have lost the marker too, and the
 			// marker found may belong to the producer's next transaction. That is impossible if the other copy did not
 			// follow the same election as c.
 			next := nextEpoch(c, x)
 			own := t.Last == x.Last || next < 0 || other.Copy.EpochAt(t.Marker) < next
-			matches := t.ProducerID == x.ProducerID && own && !t.Doubtful()
-			if !matches || !(&lack{Transaction: t}).sameAs(x) {
+			if !own || t.Doubtful() || !(&lack{Transaction: t}).sameAs(x) {
 				continue
 			}
 			hasAll := other.Copy.EpochAt(x.Last) == c.EpochAt(x.Last)
@@ -182,17 +187,17 @@ func (o *lostMarkers) marker(c *model.Copy, x *transactions.Transaction) (found 
 }
 
 // endedIn returns the transactions that have ended in c, but are open in another copy.
-func (o *lostMarkers) endedIn(c *model.Copy) []transactions.Transaction {
+func (o *lostMarkers) endedIn(c *model.Copy) byProducer {
 	if list, read := o.ended[c]; read {
 		return list
 	}
-	open, from := map[int64][]transactions.Transaction{}, c.Log.LogEndOffset
+	open, from := byProducer{}, c.Log.LogEndOffset
 	for _, other := range o.copies {
 		for _, t := range other.Tally.Open {
 			open[t.ProducerID], from = append(open[t.ProducerID], t), min(from, t.First)
 		}
 	}
-	var list []transactions.Transaction
+	list := byProducer{}
 	for t, err := range c.Log.TransactionsSince(o.ctx, from) {
 		if err != nil {
 			if o.ctx.Err() == nil {
@@ -202,11 +207,11 @@ func (o *lostMarkers) endedIn(c *model.Copy) []transactions.Transaction {
 		}
 		ended := t.State == transactions.Committed || t.State == transactions.Aborted
 		if ended && slices.ContainsFunc(open[t.ProducerID], func(x transactions.Transaction) bool { return t.First >= 0 && t.First <= x.Last && x.First <= t.Last }) {
-			list = append(list, t)
+			lists.AppendAt(list, t.ProducerID, t)
 		}
 	}
 	if o.ended == nil {
-		o.ended = map[*model.Copy][]transactions.Transaction{}
+		o.ended = map[*model.Copy]byProducer{}
 	}
 	o.ended[c] = list
 	return list

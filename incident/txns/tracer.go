@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
 	"kafsck/internal/budget"
@@ -343,7 +342,7 @@ func (l *tracedLog) mayBeLaterAbort(holder *replica.Log, x *transactions.Transac
 // beginAlike reports whether two parts with the same first offset begin with the same batch. Another fork has another
 // transaction there, unless the producer has sent that batch again to the next leader.
 func beginAlike(a, b *part) bool {
-	if a.holder.Lineage.At(a.from) == b.holder.Lineage.At(b.from) {
+	if a.holder.Epochs().At(a.from) == b.holder.Epochs().At(b.from) {
 		return true
 	}
 	first := a.firstBatch()
@@ -375,7 +374,7 @@ func lastEpochFrom(l *replica.Log, x *transactions.Transaction) int64 {
 			return b.Base
 		}
 	}
-	if start, ok := epoch.StartAtOrAfter(l.Lineage, l.Credible(), l.Lineage.At(x.Last)); ok && start > x.First {
+	if start, ok := l.Epochs().Known.AtOrAfter(l.Epochs().At(x.Last)); ok && start > x.First {
 		return start
 	}
 	return x.Last

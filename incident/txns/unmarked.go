@@ -86,13 +86,13 @@ func (p *part) asCommitted() []UnmarkedPart {
 	from := max(p.from, p.epochFrom)
 	held := UnmarkedPart{Partition: p.log.name(), TopicID: p.log.topicID, ProducerID: p.producer, ProducerEpoch: p.epoch,
 		From: from, To: p.to, HiddenTo: max(p.hiddenTo, from), Aborted: p.abortedLater,
-		FromLeaderEpoch: p.holder.Lineage.At(from), ToLeaderEpoch: p.holder.Lineage.At(p.to-1) + 1}
-	if held.HiddenTo == from || p.log.kept.Lineage.At(from) == held.FromLeaderEpoch {
+		FromLeaderEpoch: p.holder.Epochs().At(from), ToLeaderEpoch: p.holder.Epochs().At(p.to-1) + 1}
+	if held.HiddenTo == from || p.log.kept.Epochs().At(from) == held.FromLeaderEpoch {
 		return []UnmarkedPart{held}
 	}
 	resent := held
 	resent.To = held.HiddenTo
-	resent.FromLeaderEpoch = p.log.kept.Lineage.At(from)
+	resent.FromLeaderEpoch = p.log.kept.Epochs().At(from)
 	resent.ToLeaderEpoch = resent.FromLeaderEpoch + 1
 	held.HiddenTo = from
 	return []UnmarkedPart{held, resent}

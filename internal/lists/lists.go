@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"sort"
 )
 
 // Without returns a copy of list without the items for which drop is true.
@@ -16,7 +17,33 @@ func Without[S ~[]T, T any](list S, drop func(T) bool) S {
 // Distinct returns the items in ascending order, each once. It does not modify list.
 func Distinct[T cmp.Ordered](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
-// AppendNew appends those items that the list does not have yet.
+// WithoutRepeats removes each item that is equal to an earlier one. It works in place, like slices.Compact.
+func WithoutRepeats[S ~[]T, T comparable](list S) S {
+	seen := map[T]bool{}
+	return slices.DeleteFunc(list, func(x T) bool {
+		isRepeat := seen[x]
+		seen[x] = true
+		return isRepeat
+	})
+}
+
+// From returns the items with a key >= lowest, of a list that is in ascending order of that key.
+func From[S ~[]T, T any, K cmp.Ordered](list S, lowest K, key func(*T) K) S {
+	return list[sort.Search(len(list), func(i int) bool { return key(&list[i]) >= lowest }):]
+}
+
+// Through returns the items with a key <= highest, of a list that is in ascending order of that key.
+func Through[S ~[]T, T any, K cmp.Ordered](list S, highest K, key func(*T) K) S {
+	return list[:sort.Search(len(list), func(i int) bool { return key(&list[i]) > highest })]
+}
+
+// Between returns the items with a key from lowest through highest, of a list that is in ascending order of that key.
+func Between[S ~[]T, T any, K cmp.Ordered](list S, lowest, highest K, key func(*T) K) S {
+	return Through(From(list, lowest, key), highest, key)
+}
+
+// AppendNew appends those items that the list does not have yet. It searches the list for each of them, so a list that
+// grows with the input needs WithoutRepeats.
 func AppendNew[S ~[]T, T comparable](list S, items ...T) S {
 	for _, x := range items {
 		if !slices.Contains(list, x) {

@@ -249,6 +249,6 @@ func confirmed(p *model.Partition, f *facts, r *replica.Run) bool {
 		return true
 	}
 	return slices.ContainsFunc(siblings(p, f.copy), func(o *model.Copy) bool {
-		return o.Readable() && (o.Log.Lineage.Has(r.Epoch) || o.Log.Credible().Has(r.Epoch))
+		return o.Readable() && (o.Log.Epochs().Has(r.Epoch) || o.Log.Credible().Has(r.Epoch))
 	})
 }

@@ -84,7 +84,7 @@ func (r *Resolver) Add(p *model.Partition, x *tails.Extension) (pending bool) {
 
 // writable reports whether a batch can be added after the end of all replicas.
 func (p *partition) writable() bool {
-	return p != nil && !p.readOnly && p.extension != nil && p.extension.Complete() && p.log.Lineage.Latest() >= 0
+	return p != nil && !p.readOnly && p.extension != nil && p.extension.Complete() && p.log.Epochs().Latest() >= 0
 }
 
 // takesMarker reports whether a marker for t can be added. It cannot if another one may be missing among t's records.

@@ -166,7 +166,7 @@ func Records(r *logread.Reader, c *model.Copy, from int64) int64 {
 // epochsToWrite returns the entries of the new leader-epoch-checkpoint. It prefers the old file, which also has the
 // epochs whose batches were compacted away, unless that file is older than the batches.
 func epochsToWrite(l *replica.Log) epoch.Cache {
-	if loaded := l.CredibleLoaded().TruncateFromEnd(l.LogEndOffset); len(loaded) > 0 && loaded.Latest() >= l.Lineage.Latest() {
+	if loaded := l.CredibleLoaded().TruncateFromEnd(l.LogEndOffset); len(loaded) > 0 && loaded.Latest() >= l.Epochs().Latest() {
 		return loaded
 	}
 	return l.Lineage.Rebuild()

@@ -1,5 +1,7 @@
 package transactions
 
+import "kafsck/internal/lists"
+
 // State says whether and how a transaction ended.
 type State string
 
@@ -142,4 +144,9 @@ type Tally struct {
 // Any reports whether the log shows any sign of a transaction.
 func (s *Tally) Any() bool {
 	return len(s.Open) > 0 || s.Committed+s.Aborted+s.MarkerOnly+s.Unknown > 0 || s.Overflow
+}
+
+// OpenAt returns the open transactions that begin at an offset.
+func (t *Tally) OpenAt(first int64) []Transaction {
+	return lists.Between(t.Open, first, first, func(x *Transaction) int64 { return x.First })
 }

@@ -109,7 +109,7 @@ func (p *Placement) Of(r Record) (belowLogStart, notOnLeader bool) {
 
 func (p *Placement) leaderLacks(r Record) bool {
 	l := p.leader
-	switch epoch := l.Lineage.At(r.Offset); {
+	switch epoch := l.Epochs().At(r.Offset); {
 	case r.Offset < l.LogStartOffset: // It may be in the remote tier, of which only the epochs are known.
 		own := l.CredibleLoaded().EpochFor(r.Offset)
 		return min(own, r.Epoch) >= 0 && own != r.Epoch

@@ -51,6 +51,8 @@ type States struct {
 	more     bool             // more transactions were open at once than can be tracked
 	none     bool             // the log has no transactions
 
+	firstOpen map[int64]int64 // by producer id; see firstOfOpen
+
 	// stopsEarly makes a load end soon after the marker that a lookup needs. lastMarker then says, by producer id, up to
 	// where the outcomes are loaded.
 	stopsEarly bool
@@ -119,12 +121,14 @@ func (s *States) covers(b *block.Block) bool {
 
 // firstOfOpen returns the first offset of an open transaction, which a load that began inside it has not seen.
 func (s *States) firstOfOpen(producer int64, loaded span) int64 {
-	if s.log.Txns != nil {
-		for _, t := range s.log.Txns.Open {
-			if t.ProducerID == producer {
-				return t.First
-			}
+	if s.firstOpen == nil && s.log.Txns != nil {
+		s.firstOpen = map[int64]int64{}
+		for _, t := range slices.Backward(s.log.Txns.Open) {
+			s.firstOpen[t.ProducerID] = t.First
 		}
+	}
+	if first, found := s.firstOpen[producer]; found {
+		return first
 	}
 	return loaded.first
 }

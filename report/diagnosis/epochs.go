@@ -144,7 +144,7 @@ func (t *Epochs) Add(x *model.Partition, e *model.Epochs) {
 
 func hasBatchEpochs(c model.CopyEpochs) bool {
 	l := c.Copy.Log
-	return len(l.Lineage.In(l.LogStartOffset, l.LogEndOffset)) > 0
+	return len(l.Epochs().In(l.LogStartOffset, l.LogEndOffset)) > 0
 }
 
 func damagedOffsets(c *model.CopyEpochs) string {

@@ -59,7 +59,7 @@ func replicaHeadline(c *model.CopyEpochs) string {
 	l := c.Copy.Log
 	has := fmt.Sprintf("no records, and its log ends at offset %d", l.LogEndOffset)
 	if l.LogStartOffset < l.LogEndOffset {
-		epochs := lists.Distinct(l.Lineage.In(l.LogStartOffset, l.LogEndOffset))
+		epochs := lists.Distinct(l.Epochs().In(l.LogStartOffset, l.LogEndOffset))
 		has = words.Offsets(l.LogStartOffset, l.LogEndOffset) + words.If(len(epochs) == 0, " without leader epochs", " in "+someEpochs(epochs))
 	}
 	switch {

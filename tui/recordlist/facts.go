@@ -105,7 +105,7 @@ func (s *source) isCompactedOnLeader(ctx context.Context, r *record.Record) bool
 	}
 	leader := p.Ruling.LeaderCopy
 	epoch := r.Header().PartitionLeaderEpoch
-	if ofLeader := leader.Log.Lineage.At(r.Offset); min(epoch, ofLeader) >= 0 && epoch != ofLeader {
+	if ofLeader := leader.Log.Epochs().At(r.Offset); min(epoch, ofLeader) >= 0 && epoch != ofLeader {
 		return false
 	}
 	subject := &absence.Subject{Partition: p, Compared: true}

@@ -22,7 +22,7 @@ func (c *Copy) Reused(from, to int64) (list []Reuse) {
 			continue
 		}
 		r := Reuse{From: max(from, *l.From, c.Log.LogStartOffset), To: min(to, *l.To, c.Log.LogEndOffset), Loss: l}
-		if r.From >= r.To || c.Log.Lineage.At(r.From) <= slices.Max(l.Epochs) {
+		if r.From >= r.To || c.Log.Epochs().At(r.From) <= slices.Max(l.Epochs) {
 			continue
 		}
 		last := lists.LastOrNil(list)

@@ -36,7 +36,7 @@ func (a *account) cleanedStart(c *model.Copy) (cleaned replica.Span) {
 		return cleaned
 	}
 	runs := a.leader.Log.Lineage
-	if len(runs) == 0 || c.Log.Lineage.At(runs[0].From) != runs[0].Epoch {
+	if len(runs) == 0 || c.Log.Epochs().At(runs[0].From) != runs[0].Epoch {
 		return cleaned
 	}
 	first := runs[0].From

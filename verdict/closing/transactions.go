@@ -63,7 +63,7 @@ func (a *account) addCommit(x *lack, producer int64, t transaction) {
 
 // holds reports whether the new leader has the record that a copy has at an offset.
 func (a *account) holds(c *model.Copy, offset int64) bool {
-	return len(a.held.Lacks(offset, offset+1, c.Log.Lineage.At(offset))) == 0
+	return len(a.held.Lacks(offset, offset+1, c.Log.Epochs().At(offset))) == 0
 }
 
 // findOpen finds the transactions that have stayed open since the first evidence.
@@ -172,7 +172,7 @@ func (a *account) outcomeOf(b *block.Block) outcome {
 	without := unmarked
 	var aborting, unlisted []*replica.Log
 	for _, c := range keep.Sources(a.old) {
-		if c.Log.Lineage.At(b.Base) != b.Epoch {
+		if c.Log.Epochs().At(b.Base) != b.Epoch {
 			continue
 		}
 		t := a.transactionAt(c.Log, b.ProducerID, b.Base)

@@ -67,7 +67,7 @@ func unknownPart(p *model.Partition, c *model.Copy) replica.Span {
 		return unknown
 	}
 	part := replica.Span{From: l.LogStartOffset, To: l.LogStartOffset}
-	lacksEpochs := len(l.CredibleLoaded()) == 0 && l.Lineage.Latest() >= 0
+	lacksEpochs := len(l.CredibleLoaded()) == 0 && l.Epochs().Latest() >= 0
 	if lacksEpochs && l.Partition.IsLoose() && p.MayBeTiered() {
 		part.From = 0
 	}

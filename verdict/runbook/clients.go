@@ -17,7 +17,7 @@ import (
 func (r *runbook) resetGroups() {
 	const goOn = "Run the resets that this prints, if any, and then go on with this list."
 	isResetByOtherStep := r.restoresFolder() || r.leftToRestore || r.list.Has(steps.ResetGroups)
-	switch readers := r.restart.Readers; {
+	switch readers := r.restart.Readers(); {
 	case r.check() != nil && len(r.check().Stranded) > 0 && !isResetByOtherStep:
 		stranded := r.check().StrandedGroups()
 		r.add(steps.ResetGroups, "reset the groups", nil, "%s still beyond the end of a log that lost records, and will skip new ones. %s",

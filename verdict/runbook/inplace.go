@@ -266,7 +266,7 @@ func (x *InPlace) startOwn(r *runbook) bool {
 	switch {
 	case r.Metadata.LoneCopy:
 	case len(r.toStart) == 0 && !r.Metadata.Journal:
-		afterLoss := len(r.restart.ToSave) + len(r.restart.Readers) + len(r.restart.Hanging)
+		afterLoss := len(r.restart.ToSave) + len(r.restart.Readers()) + len(r.restart.Hanging)
 		return len(r.Planned.Plan.Left)+afterLoss+r.Case.Unread == 0 && !needsMore && !startFails
 	case !isOpen || isAnalysis:
 		return false

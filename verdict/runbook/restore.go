@@ -176,7 +176,7 @@ func (r *facts) restoreTopics(file string, topics []string) steps.List {
 // resetAfterRestore returns the step that resets the groups that had read the exported records, if any had. Those groups
 // are known only for the present leaders.
 func (r *facts) resetAfterRestore(x verdict.Export, newest bool) (list steps.List) {
-	readers := r.restart.Readers
+	readers := r.restart.Readers()
 	who := "Stop the consumers of " + words.Few(readers, examples) + ", and reset " + words.Plural(len(readers), "that group", "those groups")
 	unread := x.Records != nil && !x.HasReaders
 	if x.Removed || x.Reset || unread {
