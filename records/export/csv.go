@@ -17,7 +17,7 @@ import (
 )
 
 // CSV writes records as a table for people, with readable keys and values. No cell can be mistaken for a formula by a
-// spreadsheet that splits the rows at commas. Records cannot be restored from the table.
+// spreadsheet, whether it splits the rows at commas, semicolons or tabs. Records cannot be restored from the table.
 type CSV struct {
 	options CSVOptions
 	rows    *csv.Writer
@@ -84,8 +84,12 @@ func (c *CSV) readable(b []byte, decoded *registry.Value) (text, format string) 
 	case c.options.Redact:
 		return hashOf(b), "sha256"
 	case decoded != nil && !decoded.Failed() && decoded.Window == nil: // The decoded key would lack its window.
-		return string(recordjson.Printable(decoded.JSON())), "decoded"
-	case isPlainText(b):
+		text = string(recordjson.Printable(decoded.JSON()))
+		if visible.HasInnerFormula(text) {
+			text = strings.ReplaceAll(text, ";", `\u003b`) // Compact JSON has no other separator, and this one only in strings.
+		}
+		return text, "decoded"
+	case isPlainText(b) && !visible.HasInnerFormula(string(b)):
 		return string(b), "text"
 	}
 	return base64.StdEncoding.EncodeToString(b), "base64"
