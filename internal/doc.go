@@ -8,6 +8,7 @@
 //	budget       the memory and the jobs that the process may use
 //	overlap      parallel work with results in order
 //	wire         Kafka's primitive types
+//	jsondepth    the limit on the nesting of JSON
 //	spans        ranges of offsets
 //	lists        operations on slices
 //	lazy         regular expressions that are compiled at their first use

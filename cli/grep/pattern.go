@@ -73,6 +73,8 @@ func (o *Options) compile(lines []string) (p *pattern.Pattern, err error) {
 		return nil, exit.Usagef("in the PATTERN, %v", err).Hint("list the characters themselves")
 	case errors.Is(err, pattern.ErrTooMany):
 		return nil, exit.Usagef("%v", err).Hint("add -F to search for them as plain texts")
+	case errors.Is(err, pattern.ErrTooWide):
+		return nil, exit.Usagef("%v", err).Hint("use smaller counts, or + and *")
 	case isInvalid:
 		return nil, exit.Usagef("%s PATTERN is not a valid regular expression: %s in %.80q", words.If(len(lines) > 1, "a", "the"), invalid.Code, invalid.Expr).
 			Hint("add -F to search for it as plain text")

@@ -17,6 +17,7 @@ import (
 
 	"kafsck/broker/groupreset"
 	"kafsck/format/textfile"
+	"kafsck/internal/jsondepth"
 	"kafsck/internal/parse"
 	"kafsck/internal/steps"
 	"kafsck/records/export"
@@ -150,7 +151,7 @@ func (x *SavedFile) readLines(in io.Reader, needsSummary bool) error {
 			continue
 		}
 		kind, err := r.UnmarshalLine(line)
-		if last == "" && kind != "kafsck" {
+		if last == "" && kind != "kafsck" && !errors.Is(err, jsondepth.ErrTooDeep) {
 			break
 		}
 		if err == nil && kind == "record" {

@@ -43,5 +43,18 @@ func checked(text io.Reader, err error) (io.Reader, error) {
 	if _, err := in.Peek(1); err != nil && err != io.EOF {
 		return nil, err
 	}
-	return in, nil
+	return filling{in}, nil
+}
+
+// filling fills the buffer of each read. A bufio.Scanner searches a line again after every read, so short ones would make
+// a long line take quadratic time.
+type filling struct{ io.Reader }
+
+func (f filling) Read(p []byte) (n int, err error) {
+	for n < len(p) && err == nil {
+		var more int
+		more, err = f.Reader.Read(p[n:])
+		n += more
+	}
+	return n, err
 }

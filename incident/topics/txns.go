@@ -13,7 +13,8 @@ import (
 	"kafsck/internal/lists"
 )
 
-// maxLogged bounds how many transactions of __transaction_state are kept.
+// maxLogged is the number of transactions in a copy of __transaction_state beyond which only the newest of each id is
+// sure to be kept.
 const maxLogged = 500_000
 
 // LoggedTransaction is one transaction in one copy of __transaction_state. After compaction only its last
@@ -60,7 +61,7 @@ type TransactionLog struct {
 	InternalTopic
 	// Transactions are sorted by id and record, without duplicates. Ids in state Empty are included.
 	Transactions []LoggedTransaction
-	// Dropped counts the transactions that exceeded the limit of 500,000. The oldest of each id are dropped first.
+	// Dropped counts the transactions that exceeded maxLogged. The newest one of an id is never dropped.
 	Dropped int64
 }
 
@@ -134,7 +135,7 @@ func (c *transactionCollector) record(r *internalRecord) {
 	for _, p := range t.Partitions {
 		l.join(p)
 	}
-	if len(c.list) > budget.Scale(maxLogged) {
+	if c.isTooLong(budget.Scale(maxLogged)) {
 		c.shorten()
 	}
 }
@@ -163,20 +164,30 @@ func (l *LoggedTransaction) join(p internaltopic.TopicPartitions) {
 	l.Partitions = append(l.Partitions, p)
 }
 
-// shorten drops the older half of the transactions, but keeps the newest one of each id.
+// isTooLong reports whether the list exceeds a limit, and enough can go. Otherwise each further record would copy it again.
+func (c *transactionCollector) isTooLong(limit int) bool {
+	return len(c.list) > limit && c.superseded() > limit/2
+}
+
+// superseded counts the transactions that are not the newest of their id.
+func (c *transactionCollector) superseded() int { return len(c.list) - len(c.newest) }
+
+// shorten drops the older half of the superseded transactions.
 func (c *transactionCollector) shorten() {
-	keep := make([]LoggedTransaction, 0, len(c.list))
-	half := len(c.list) / 2
-	for i := range c.list {
-		id := c.list[i].TransactionalID
-		if i >= half || c.newest[id] == i {
-			c.newest[id] = len(keep)
-			keep = append(keep, c.list[i])
-		}
-	}
+	surplus := (c.superseded() + 1) / 2
 	c.b.mu.Lock()
-	c.b.l.Dropped += int64(len(c.list) - len(keep))
+	c.b.l.Dropped += int64(surplus)
 	c.b.mu.Unlock()
+	keep := c.list[:0]
+	for i, t := range c.list {
+		if c.newest[t.TransactionalID] == i {
+			c.newest[t.TransactionalID] = len(keep)
+		} else if surplus > 0 {
+			surplus--
+			continue
+		}
+		keep = append(keep, t)
+	}
 	c.list = keep
 }
 

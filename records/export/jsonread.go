@@ -12,6 +12,7 @@ import (
 	"github.com/segmentio/encoding/json" // several times as fast as encoding/json, which would limit a restore
 
 	"kafsck/batch"
+	"kafsck/internal/jsondepth"
 	"kafsck/internal/lists"
 	"kafsck/replica/visibility"
 )
@@ -123,6 +124,9 @@ var codecs = []batch.Codec{batch.None, batch.Gzip, batch.Snappy, batch.LZ4, batc
 
 // UnmarshalLine decodes one line and returns its type. If the type is not "record", r is left unchanged.
 func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
+	if jsondepth.Exceeds(line, jsondepth.Max) { // The decoder would overflow the stack.
+		return "", jsondepth.ErrTooDeep
+	}
 	// Decoding replaces or clears these placeholders, so a missing field can be distinguished from null.
 	missing := []byte("missing")
 	key, value := missing, missing

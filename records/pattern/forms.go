@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"regexp"
+	"regexp/syntax"
 	"strings"
 	"unicode/utf8"
 
@@ -116,8 +117,39 @@ func (c *collector) addExpression(e string) error {
 		return ErrTooMany
 	}
 	s, err := translate(e, c.opt)
+	if err == nil && isTooWide(e, s) {
+		return ErrTooWide
+	}
 	c.sources = append(c.sources, s)
 	return err
+}
+
+// isTooWide applies maxWidth to an expression and its translation. An invalid one is reported when all are compiled.
+func isTooWide(e string, s source) bool {
+	if len(e) <= maxWidth && !strings.Contains(e, "{") {
+		return false
+	}
+	re, err := syntax.Parse(s.text, syntax.Perl)
+	return err == nil && widthOf(re, false) > maxWidth
+}
+
+// widthOf counts the characters of an expression once its counted repeats are written out. Plain text counts only in such
+// a repeat, so that a long list of alternatives is accepted.
+func widthOf(re *syntax.Regexp, isRepeated bool) (width int) {
+	switch re.Op {
+	case syntax.OpLiteral:
+		if isRepeated {
+			return len(re.Rune)
+		}
+	case syntax.OpCharClass, syntax.OpAnyChar, syntax.OpAnyCharNotNL:
+		return 1
+	case syntax.OpRepeat:
+		return max(re.Min, re.Max, 1) * widthOf(re.Sub[0], true)
+	}
+	for _, sub := range re.Sub {
+		width += widthOf(sub, isRepeated)
+	}
+	return width
 }
 
 // withoutQuoting removes the backslashes before metacharacters, and leaves the escapes that kafsck prints. It reports

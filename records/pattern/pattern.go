@@ -23,10 +23,15 @@ const (
 	maxSpelledOut = 16
 	// maxExpressions limits the time for compiling, and that for each character without a table.
 	maxExpressions = 5000
+	// maxWidth limits the partial matches of one expression that are followed at once; see widthOf.
+	maxWidth = 5000
 )
 
 // ErrTooMany is returned for more expressions than can be searched. The number of plain texts has no limit.
 var ErrTooMany = fmt.Errorf("more than %s patterns are regular expressions", words.Comma(maxExpressions))
+
+// ErrTooWide is returned for an expression that would take too long for each character.
+var ErrTooWide = fmt.Errorf("a regular expression exceeds the limit of %s character classes and repeated characters, where x{N} counts N times", words.Comma(maxWidth))
 
 // Options say how texts and expressions are understood.
 type Options struct {

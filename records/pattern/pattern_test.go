@@ -198,3 +198,22 @@ func FuzzCompile(f *testing.F) {
 		}
 	})
 }
+
+func TestLimitOnWidth(t *testing.T) {
+	var list []string
+	for i := range maxWidth {
+		list = append(list, fmt.Sprint("order-", i))
+	}
+	for expression, want := range map[string]error{
+		strings.Repeat(`a{1000}`, 5):    nil,
+		strings.Join(list, "|"):         nil,
+		strings.Repeat(`a{1000}`, 6):    ErrTooWide,
+		strings.Repeat(`\w{1,1000}`, 6): ErrTooWide,
+		`((abcdef){10}){100}`:           ErrTooWide,
+		strings.Repeat(`.`, maxWidth+1): ErrTooWide,
+	} {
+		if _, err := Compile(nil, []string{expression}, Options{}); !errors.Is(err, want) {
+			t.Errorf("%.40s: got %v, want %v", expression, err, want)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -10,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/batch"
+	"kafsck/internal/jsondepth"
 )
 
 // Value is a key or value whose framing refers to a schema. Marshalling a Value gives a description
@@ -195,7 +195,7 @@ func (v *Value) decode(candidates []*schema, payload []byte) (cause Cause, err e
 	if err != nil {
 		return CauseUnusableSchema, fmt.Errorf("unusable schema: %w", err)
 	}
-	var out output
+	out := output{limit: min(minOutput+maxExpansion*len(payload), maxOutput)}
 	if v.Name, err = decode(&out, payload); err != nil {
 		return CauseBadPayload, fmt.Errorf("bad payload: %w", err)
 	}
@@ -223,20 +223,8 @@ func decodeJSON(out *output, payload []byte) (string, error) {
 	if err := json.Compact(&out.Buffer, payload); err != nil {
 		return "", err
 	}
-	if bytes.Count(payload, []byte("["))+bytes.Count(payload, []byte("{")) <= maxDepth {
-		return "", nil
+	if jsondepth.Exceeds(payload, maxDepth) {
+		return "", errTooDeep
 	}
-	d := json.NewDecoder(bytes.NewReader(payload))
-	d.UseNumber()
-	for depth := 0; depth <= maxDepth; {
-		switch token, err := d.Token(); {
-		case err != nil: // end of input, so the document is valid
-			return "", nil
-		case token == json.Delim('[') || token == json.Delim('{'):
-			depth++
-		case token == json.Delim(']') || token == json.Delim('}'):
-			depth--
-		}
-	}
-	return "", errTooDeep
+	return "", nil
 }

@@ -9,22 +9,25 @@ import (
 )
 
 // These limits apply to one key or value. The output needs its own limit, because a few bytes of
-// input can claim any number of empty items.
+// input can claim any number of empty items. That limit grows with the input, so that the time for a log does too.
 const (
-	maxPayload = 4 << 20
-	maxOutput  = 32 << 20
-	maxDepth   = 100
-	maxDecimal = 1000 // for both the bytes and the scale of a decimal
+	maxPayload   = 4 << 20
+	minOutput    = 64 << 10
+	maxExpansion = 1000 // further bytes of output for each byte of input
+	maxOutput    = 32 << 20
+	maxDepth     = 100
+	maxDecimal   = 1000 // for both the bytes and the scale of a decimal
 )
 
 var (
 	errTooDeep  = fmt.Errorf("nested deeper than the limit of %d levels", maxDepth)
-	errTooLarge = fmt.Errorf("expands beyond the limit of %d MiB", maxOutput>>20)
+	errTooLarge = fmt.Errorf("expands beyond the limit of %d KiB plus %d times its size, or of %d MiB", minOutput>>10, maxExpansion, maxOutput>>20)
 )
 
 // output builds JSON with the fields in the order of their schema.
 type output struct {
 	bytes.Buffer
+	limit   int // in bytes
 	encoder *json.Encoder
 }
 
@@ -33,7 +36,7 @@ func (o *output) check(depth int) error {
 	switch {
 	case depth > maxDepth:
 		return errTooDeep
-	case o.Len() > maxOutput:
+	case o.Len() > o.limit:
 		return errTooLarge
 	}
 	return nil

@@ -101,6 +101,12 @@ func TestPayloads(t *testing.T) {
 	expect(t, load(t, "1.json", "{}"), "t", strings.Repeat("1", maxPayload+1), "!limit of 4 MiB")
 }
 
+func TestOutputIsInProportionToThePayload(t *testing.T) {
+	const schema = `{"type":"array","items":"null"}`
+	expect(t, load(t, "1.avsc", schema), "t", long(100_000)+long(0), "!limit of 64 KiB plus 1000 times its size")
+	expect(t, load(t, "1.avsc", schema), "t", long(10_000)+long(0), "["+strings.Repeat("null,", 9_999)+"null]")
+}
+
 func entry(id int, subject, schema string, references ...string) string {
 	for i, subject := range references {
 		references[i] = fmt.Sprintf(`{"name":"E","subject":%q,"version":1}`, subject)

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"kafsck/internal/jsondepth"
 	"kafsck/internal/lists"
 )
 
@@ -179,6 +180,9 @@ func checkNames(b []byte) error {
 		}
 		switch t {
 		case json.Delim('{'), json.Delim('['):
+			if len(open) == jsondepth.Max {
+				return malformed(lineAt(b, d.InputOffset()), "%v", jsondepth.ErrTooDeep)
+			}
 			open = append(open, level{object: t == json.Delim('{'), name: true, names: map[string]bool{}})
 			continue
 		case json.Delim('}'), json.Delim(']'):
