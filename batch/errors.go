@@ -2,6 +2,7 @@ package batch
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 )
 
@@ -25,6 +26,8 @@ var (
 	// ErrTooLarge: a limit of ours was reached (see Decompressor). It says nothing
 	// about the bytes: Kafka itself has no such limit.
 	ErrTooLarge = errors.New("too large")
+	// ErrTooManyHeaders: the ErrTooLarge for a record with more than MaxHeaders, which no setting raises.
+	ErrTooManyHeaders = fmt.Errorf("%w", ErrTooLarge)
 )
 
 // Error says what is wrong with the bytes, and where.

@@ -25,9 +25,9 @@ type Record struct {
 	Pos, Len    int64 // byte range in the decompressed records, with the length at its front
 }
 
-// maxHeaders bounds the headers of one record. Two bytes make a header, which takes
+// MaxHeaders bounds the headers of one record. Two bytes make a header, which takes
 // twenty times as much memory here; no real record comes near.
-const maxHeaders = 1 << 20
+const MaxHeaders = 1 << 20
 
 // Records iterates over the records of the batch, in the order of the bytes.
 //
@@ -177,8 +177,8 @@ func (it *recordReader) next(i int32) (Record, error) {
 	if count < 0 || int64(count) > r.Remaining()/2 {
 		return Record{}, it.recordFault(i, body+at, "headerCount", "0 to "+itoa(r.Remaining()/2), itoa(count))
 	}
-	if count > maxHeaders {
-		return Record{}, it.fault(body+at, "record "+itoa(i)+" headerCount", "at most "+itoa(maxHeaders), itoa(count), ErrTooLarge)
+	if count > MaxHeaders {
+		return Record{}, it.fault(body+at, "record "+itoa(i)+" headerCount", "at most "+itoa(MaxHeaders), itoa(count), ErrTooManyHeaders)
 	}
 	if count > 0 {
 		if err := it.readHeaders(i, body, &r, count); err != nil {

@@ -3,6 +3,7 @@ package batch
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"reflect"
 	"testing"
 )
@@ -191,12 +192,15 @@ func TestRecordsBeforeCompressedDamage(t *testing.T) {
 }
 
 func TestRecordsManyHeaders(t *testing.T) {
-	const n = maxHeaders + 1
+	const n = MaxHeaders + 1
 	body := append([]byte{0, 0, 0, 1, 1}, binary.AppendVarint(nil, n)...)
 	body = append(body, make([]byte, 2*n)...)
 	blob := append(binary.AppendVarint(nil, int64(len(body))), body...)
 	_, err := records(t, mustView(t, wrap(None, 1, blob)), nil)
 	wantError(t, err, ErrTooLarge, "record 0 headerCount")
+	if !errors.Is(err, ErrTooManyHeaders) {
+		t.Errorf("%v does not name its limit", err)
+	}
 }
 
 func TestRecordsAllocations(t *testing.T) {

@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+	"unicode/utf16"
 
 	"kafsck/internal/exit"
 )
@@ -42,6 +44,19 @@ func TestUnusablePlansAndPatchesAreRefused(t *testing.T) {
 		if code, _, said := kafsck("repair", "apply", name, broker); code != int(exit.Refused) || !strings.Contains(said, c.advice) {
 			t.Errorf("%d bytes: exit code %d: %s", c.size, code, said)
 		}
+	}
+}
+
+func TestPlanThatAnEditorHasSaved(t *testing.T) {
+	t.Parallel()
+	cluster := threeReplicas(t)
+	write(t, filepath.Join(cluster, "b2/orders-0/leader-epoch-checkpoint"), "junk")
+	_, file := planOn(t, []string{cluster})
+	text := contentOf(file)
+	wide := sure(binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune("\ufeff"+text))))
+	for _, saved := range []string{"\ufeff" + text, string(wide)} {
+		write(t, file, saved)
+		runWith(t, succeeds, "repair", "apply", file, "--patches", filepath.Join(t.TempDir(), "patches"))
 	}
 }
 

@@ -120,6 +120,7 @@ func TestDirectoriesAndNodes(t *testing.T) {
 		{"a second disk of a node with a metadata log", "node-id-mismatch", finding.Damage, joined(under("c/data0", node), under("c/data1", second(t, healthy, node))), replace("c/data1/meta.properties", "node.id=1", "node.id=5"), "c/data1/meta.properties: node id 5"},
 
 		{"bootstrap.checkpoint with a flipped bit", "bootstrap-checkpoint-damaged", finding.Damage, node, patch("bootstrap.checkpoint", func(b []byte) []byte { b[len(b)/2] ^= 1; return b }), "position"},
+		{"meta.properties in UTF-16", "meta-properties-missing", finding.Damage, node, write("meta.properties", "\xff\xfen\x00o\x00d\x00e\x00"), "is in UTF-16"},
 		{"epochs of a metadata log that cannot be parsed", "epoch-file-malformed", finding.Damage, node, write("__cluster_metadata-0/leader-epoch-checkpoint", "garbage"), "version is not a number"},
 		{"partition.metadata of a metadata log that cannot be parsed", "partition-metadata-malformed", finding.Damage, node, write("__cluster_metadata-0/partition.metadata", "xx"), "malformed line: want"},
 		{"another topic's id on a metadata log", "topic-id-mismatch", finding.Damage, node, write("__cluster_metadata-0/partition.metadata", "version: 0\ntopic_id: EsUA7Qt4ORCftGrw8ka-hw\n"), "AAAAAAAAAAAAAAAAAAAAAQ"},

@@ -370,6 +370,9 @@ func (x *Exporter) missing(w *fileWriter, out *inventory.ExportedPartition, from
 }
 
 func (x *Exporter) skipped(w *fileWriter, out *inventory.ExportedPartition, k export.Skipped) {
+	if k.TooManyHeaders {
+		out.TooManyHeaders++
+	}
 	if k.Limit {
 		out.TooLarge++
 		x.app.Fail(exit.Incomplete)

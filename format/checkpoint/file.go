@@ -1,7 +1,6 @@
 package checkpoint
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"unicode/utf8"
@@ -18,7 +17,9 @@ func parseFile(b []byte, version *int, entry func(number int, line []byte) *Malf
 	r := newLineReader(b)
 	var first *Malformed
 	fail := func(m *Malformed) {
-		first = cmp.Or(first, m)
+		if first == nil {
+			first = m.withEncoding(b)
+		}
 	}
 	next := func() ([]byte, bool) {
 		line, ok, undecodable := r.next()
@@ -34,7 +35,7 @@ func parseFile(b []byte, version *int, entry func(number int, line []byte) *Malf
 	}
 	last := line
 	if v, ok := parseInt(line); !ok {
-		fail(malformed(r.line, line, "malformed line: the version is not a number"))
+		fail(notANumber(r.line, line, "the version"))
 	} else {
 		*version = int(v)
 		if v != 0 {
@@ -50,7 +51,7 @@ func parseFile(b []byte, version *int, entry func(number int, line []byte) *Malf
 	count, counted := parseInt(line)
 	switch {
 	case !counted:
-		fail(malformed(r.line, line, "malformed line: the number of entries is not a number"))
+		fail(notANumber(r.line, line, "the number of entries"))
 	case count < 0:
 		// new ArrayList(count) throws IllegalArgumentException.
 		fail(unchecked(r.line, line, fmt.Sprintf("negative number of entries: %d", count)))

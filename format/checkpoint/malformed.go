@@ -1,6 +1,11 @@
 package checkpoint
 
-import "fmt"
+import (
+	"bytes"
+	"fmt"
+
+	"kafsck/internal/lazy"
+)
 
 // maxText bounds Malformed.Text, in bytes: a line may be as long as the file.
 const maxText = 256
@@ -28,4 +33,34 @@ func unchecked(line int, text []byte, reason string) *Malformed {
 
 func clip(b []byte) string {
 	return string(b[:min(len(b), maxText)])
+}
+
+// notANumber is the fault of a line that should be a number. It names the spaces that an editor does not show.
+func notANumber(line int, text []byte, what string) *Malformed {
+	if _, ok := parseInt(bytes.TrimSpace(text)); ok {
+		return malformed(line, text, fmt.Sprintf("malformed line: %s, %q, has white space around the number", what, clip(text)))
+	}
+	return malformed(line, text, "malformed line: "+what+" is not a number")
+}
+
+// otherEncoding completes "the file …" if an editor has saved it in a form that Kafka does not decode, and is otherwise "".
+func otherEncoding(b []byte) string {
+	switch {
+	case bytes.HasPrefix(b, []byte("\ufeff")):
+		return "begins with a byte order mark"
+	case utf16Start().Match(bytes.TrimLeft(b[:min(len(b), 16)], "\xff\xfe")):
+		return "is in UTF-16"
+	}
+	return ""
+}
+
+// utf16Start matches two characters of ASCII in UTF-16.
+var utf16Start = lazy.Regexp(`^(([ -~\r\n]\x00){2}|(\x00[ -~\r\n]){2})`)
+
+// withEncoding adds the encoding of a file to its fault, if it has one and that is unusual.
+func (m *Malformed) withEncoding(b []byte) *Malformed {
+	if encoding := otherEncoding(b); m != nil && encoding != "" {
+		m.Reason += "; the file " + encoding
+	}
+	return m
 }

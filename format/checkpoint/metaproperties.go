@@ -18,6 +18,8 @@ type MetaProperties struct {
 	// escape, those before it. Nil if there are none.
 	Properties map[string]string
 	Malformed  *Malformed // nil if Kafka accepts the file
+	// Encoding completes "the file …" if it is in UTF-16 or has a byte order mark, which Kafka takes for text.
+	Encoding string
 }
 
 // ParseMetaProperties reads a meta.properties (PropertiesUtils.readPropertiesFile,
@@ -36,7 +38,7 @@ type MetaProperties struct {
 // them like an IOException: the log directory counts as failed.
 func ParseMetaProperties(b []byte) *MetaProperties {
 	b, _, _ = bytes.Cut(b, []byte(UnfinishedRepairNote))
-	m := &MetaProperties{}
+	m := &MetaProperties{Encoding: otherEncoding(b)}
 	type place struct {
 		line int
 		text []byte
@@ -50,7 +52,7 @@ func ParseMetaProperties(b []byte) *MetaProperties {
 		if !ok {
 			p.line = countLines(b)
 		}
-		m.Malformed = unchecked(p.line, p.text, reason)
+		m.Malformed = unchecked(p.line, p.text, reason).withEncoding(b)
 	}
 	for _, p := range properties.Parse(b) {
 		if p.Err != nil {

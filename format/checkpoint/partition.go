@@ -28,7 +28,7 @@ func ParsePartitionMetadata(b []byte) *PartitionMetadata {
 	p := &PartitionMetadata{}
 	r := newLineReader(b)
 	fail := func(m *Malformed) {
-		p.Malformed = cmp.Or(p.Malformed, m)
+		p.Malformed = cmp.Or(p.Malformed, m.withEncoding(b))
 	}
 	next := func() ([]byte, bool) {
 		line, ok, undecodable := r.next()
@@ -48,7 +48,9 @@ func ParsePartitionMetadata(b []byte) *PartitionMetadata {
 	if value, ok := afterColon(line); !ok {
 		fail(malformed(r.line, line, `malformed line: want "version: " and a number`))
 	} else if v, ok := parseInt(value); !ok {
-		fail(malformed(r.line, line, "malformed line: the version is not a number"))
+		m := notANumber(r.line, value, "the version")
+		m.Text = clip(line)
+		fail(m)
 	} else {
 		p.Version = int(v)
 		if v < 0 {

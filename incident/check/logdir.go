@@ -78,6 +78,9 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		return only(f)
 	case len(lacks) > 0:
 		summary := "meta.properties lacks " + words.List(lacks)
+		if m.Encoding != "" {
+			summary = "meta.properties " + m.Encoding + ", and Kafka does not find " + words.List(lacks) + " in it"
+		}
 		return only(raise(finding.MetaPropertiesMissing, damage, s.At(file), summary, finding.About(file, ", %s", inBytes(d.MetaFile.Size))))
 	case m.Malformed != nil:
 		return only(raise(finding.MetaPropertiesMalformed, damage, s.At(file), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),

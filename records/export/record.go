@@ -126,4 +126,6 @@ type Skipped struct {
 	From, To int64 // the offsets [From, To), as far as known; if equal, the bytes hold no offsets and precede From
 	Reason   string
 	Limit    bool // skipped because of a kafsck limit, so the bytes may be intact
+	// TooManyHeaders means that this limit is batch.MaxHeaders, and not the size of a batch.
+	TooManyHeaders bool
 }

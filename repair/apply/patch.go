@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"kafsck/format/checkpoint"
+	"kafsck/format/textfile"
 	"kafsck/internal/rofs"
 	"kafsck/repair/plan"
 )
@@ -30,22 +31,34 @@ type Patch struct {
 // MaxPlanBytes bounds what is read of a plan.
 const MaxPlanBytes = 1 << 30
 
-// ReadPlan decodes a plan. It refuses a file that is too large, or that does not begin like one, without loading it.
+// ReadPlan decodes a plan, also one that an editor has saved in another encoding. It refuses a file that is too large, or
+// that does not begin like one, without loading it.
 func ReadPlan(file io.Reader, info fs.FileInfo) (*plan.Plan, error) {
-	r := bufio.NewReader(io.LimitReader(file, MaxPlanBytes))
-	switch head, err := r.Peek(block); {
-	case err != nil && err != io.EOF:
+	var head []byte
+	decoded, err := textfile.NewUncheckedReader(file)
+	r := bufio.NewReader(io.LimitReader(decoded, MaxPlanBytes+1))
+	if err == nil {
+		head, err = r.Peek(block)
+	}
+	tooLarge := refused("it is larger than a plan can be, which is 1 GiB")
+	switch {
+	case errors.As(err, new(*fs.PathError)):
 		return nil, err
-	case len(head) == 0:
+	case len(head) == 0 && err == io.EOF:
 		return nil, refused("it is empty, as after a failed transfer. Copy it again")
 	case !bytes.HasPrefix(bytes.TrimSpace(head), []byte("{")):
-		return nil, refused("it is neither a plan nor a patch. Give the file as kafsck wrote it: not compressed, and a patch not through a pipe")
+		return nil, refused("it is neither a plan nor a patch. Give a patch as kafsck wrote it: not compressed, and not through a pipe")
+	case err != nil && err != io.EOF:
+		return nil, err
 	case info.Size() > MaxPlanBytes:
-		return nil, refused("it is larger than a plan can be, which is 1 GiB")
+		return nil, tooLarge
 	}
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return nil, err
+	}
+	if len(text) > MaxPlanBytes {
+		return nil, tooLarge
 	}
 	return plan.Decode(text)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/batch"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -64,6 +65,8 @@ type ExportedPartition struct {
 	SkippedN  int64
 	SkippedOf int64 // number of offsets in the skipped ranges
 	TooLarge  int64 // how many of SkippedN were skipped only for exceeding a limit of kafsck
+	// TooManyHeaders counts those of TooLarge in which a record exceeds the limit on headers.
+	TooManyHeaders int64
 	// Missing lists up to MaxSkipped ranges of offsets that are in no batch, with no sign that they were compacted
 	// away. MissingN counts all such ranges, and MissingOf counts their offsets.
 	Missing             []replica.Span
@@ -192,7 +195,7 @@ type Export struct {
 // Print writes the verdict, then a row for each partition, then what is missing.
 func (e *Export) Print(w io.Writer) error {
 	var b strings.Builder
-	var records, tooLarge, skipped, skippedOf, missing, missingOf, undecided, overlaps int64
+	var records, tooLarge, tooManyHeaders, skipped, skippedOf, missing, missingOf, undecided, overlaps int64
 	for _, p := range e.List {
 		missing += p.MissingN
 		missingOf = verdict.Sum(missingOf, p.MissingOf)
@@ -201,6 +204,7 @@ func (e *Export) Print(w io.Writer) error {
 		records += p.Records
 		skipped += p.SkippedN
 		tooLarge += p.TooLarge
+		tooManyHeaders += p.TooManyHeaders
 		skippedOf += p.SkippedOf
 	}
 	what := words.Records(records) + " of " + words.Partitions(len(e.List))
@@ -223,7 +227,7 @@ func (e *Export) Print(w io.Writer) error {
 	case e.totals.found.TornCopies > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
 	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
-		fmt.Fprintf(&b, "INCOMPLETE  %s; %s too large: raise --max-batch-size\n", what, words.Count(tooLarge, "batch is", "batches are"))
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s\n", what, exceededLimits(tooLarge-tooManyHeaders, tooManyHeaders))
 	case skipped > 0 && missing > 0:
 		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Quantity(skipped, "byte range"),
 			words.Quantity(skippedOf, "offset"), words.Count(missingOf, "offset is", "offsets are"))
@@ -458,4 +462,16 @@ func writeLines(b *strings.Builder, lines []string) {
 type ExportedPart struct {
 	replica.Span
 	Dir string
+}
+
+// exceededLimits says how many batches were left out for their size, and how many for the headers of a record.
+func exceededLimits(bySize, byHeaders int64) string {
+	var causes words.Phrases
+	if byHeaders > 0 {
+		causes.Add(words.Count(byHeaders, "batch has", "batches have") + " a record with more than the limit of " + words.Comma(batch.MaxHeaders) + " headers")
+	}
+	if bySize > 0 {
+		causes.Add(words.Count(bySize, "batch is", "batches are") + " too large: raise --max-batch-size")
+	}
+	return strings.Join(causes, "; ")
 }
