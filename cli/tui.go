@@ -207,7 +207,6 @@ func saveBeside(name string, inputs []string, write func(io.Writer) error) error
 		return err
 	}
 	defer f.Discard()
-	f.Private = true
 	if err := write(f); err != nil {
 		return err
 	}

@@ -3,7 +3,9 @@ package collect
 import (
 	"context"
 	"fmt"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -50,9 +52,6 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 			return err
 		}
 		defer f.Close()
-		if header.WithRecords {
-			f.MakePrivate()
-		}
 		if err := x.resume(a, f, header); err != nil {
 			return err
 		}
@@ -213,6 +212,9 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 		return nil
 	}
 	next := runbook.AfterCollect(len(x.zooKeeper) == 0 && slices.ContainsFunc(x.dirs, (*logDir).usesZooKeeper), x.Supplement)
+	if file, err := filepath.Abs(out); err == nil && outfile.IsKeptFromCaller() {
+		next = append(runbook.BeforeFetch(file, os.Geteuid()), next...)
+	}
 	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\n%s\n", what, visible.Escape(out), words.Bytes(size), holds, strings.Join(next.After(nil, true), "\n"))
 	return err
 }

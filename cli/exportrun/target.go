@@ -54,12 +54,10 @@ func (t *Target) Open(name string, inputs []string) error {
 	}
 	var err error
 	if info, e := os.Stat(name); strings.HasSuffix(name, string(os.PathSeparator)) || e == nil && info.IsDir() {
-		if t.dir, err = console.CreateDir(name, inputs); err == nil {
-			t.dir.Private = true
-		}
+		t.dir, err = console.CreateDir(name, inputs)
 		t.taken = map[string]bool{}
-	} else if t.file, err = console.CreateFile(name, inputs); err == nil {
-		t.file.Private = true
+	} else {
+		t.file, err = console.CreateFile(name, inputs)
 	}
 	return err
 }

@@ -61,7 +61,6 @@ func (r *Round) Keep(records verdict.Saved, write func(create func(name string) 
 		return err
 	}
 	defer dir.Discard()
-	dir.Private = true
 	list := keptList{Bundles: map[string]int64{}, Records: records}
 	create := func(name string) (io.WriteCloser, error) {
 		file, err := dir.Create(name)

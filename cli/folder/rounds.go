@@ -116,7 +116,6 @@ func (f *Folder) addRound(source Source, bundles []string) error {
 		return err
 	}
 	defer dir.Discard()
-	dir.Private = true
 	taken := map[string]int{}
 	for _, path := range bundles {
 		name := filepath.Base(path)

@@ -209,7 +209,6 @@ func (f *Folder) record(list []Stored) error {
 		return err
 	}
 	defer dir.Discard()
-	dir.Private = true
 	for i := range list {
 		s := &list[i]
 		_, path := s.File()

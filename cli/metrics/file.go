@@ -1,13 +1,13 @@
 package metrics
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
 	"time"
 
 	"kafsck/internal/exit"
+	"kafsck/internal/lazy"
 	"kafsck/internal/outfile"
 )
 
@@ -24,7 +24,7 @@ type File struct {
 // the previous result behind.
 func Begin(path string) (*File, error) {
 	if !replaceable(path) {
-		return nil, exit.Refusedf("--metrics %s exists and is not a metrics file: choose another name; nothing was written", path)
+		return nil, exit.Refusedf("--metrics %s exists and is not a metrics file of kafsck: choose another name; nothing was written", path)
 	}
 	f := &File{path: path, start: time.Now()}
 	if err := f.write(f.status(0)); err != nil {
@@ -56,15 +56,20 @@ func (f *File) status(complete int) *text {
 }
 
 func (f *File) write(t *text) error {
-	if err := outfile.Replace(f.path, t.Bytes()); err != nil {
+	if err := outfile.Publish(f.path, t.Bytes()); err != nil {
 		return fmt.Errorf("--metrics %s cannot be written: %w", f.path, err)
 	}
 	return nil
 }
 
-// replaceable reports whether path may be overwritten with metrics. It guards against "--metrics
-// *.jsonl", which would overwrite the first input. It refuses JSON (shards) and binary files (logs,
-// bundles and archives).
+// ownLines matches an empty file, and one in which every line is about a metric of kafsck.
+var ownLines = lazy.Regexp(`^((# (HELP|TYPE) kafsck_.*|kafsck_\w+(\{.*\})? -?[\d.]+)\n)*$`)
+
+// maxOwnBytes is far more than the metrics take.
+const maxOwnBytes = 1 << 20
+
+// replaceable reports whether path may be overwritten with metrics. If the flag's value is forgotten, path is the first
+// input.
 func replaceable(path string) bool {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
 		return err != nil // if Lstat failed for another reason, the write reports it
@@ -74,6 +79,6 @@ func replaceable(path string) bool {
 		return false
 	}
 	defer f.Close()
-	head, err := io.ReadAll(io.LimitReader(f, 4096))
-	return err == nil && !bytes.HasPrefix(head, []byte("{")) && !bytes.ContainsRune(head, 0)
+	content, err := io.ReadAll(io.LimitReader(f, maxOwnBytes))
+	return err == nil && len(content) < maxOwnBytes && ownLines().Match(content)
 }

@@ -107,12 +107,12 @@ func (o *output) allocate(p pass, label bundle.Label, from, size int64, aligned 
 	return at, nil
 }
 
-func createPrivate(path string, owner logdir.Owner) (*outfile.Resumable, error) {
+// createFor begins a file for the owner of the segments, who must be able to read and remove it at the next start.
+func createFor(path string, owner logdir.Owner) (*outfile.Resumable, error) {
 	file, err := outfile.Resume(path)
 	if err != nil {
 		return nil, err
 	}
-	file.MakePrivate()
 	if owner.Known {
 		file.GiveTo(owner.UID, owner.GID)
 	}
@@ -120,7 +120,7 @@ func createPrivate(path string, owner logdir.Owner) (*outfile.Resumable, error) 
 }
 
 func (o *output) create() error {
-	file, err := createPrivate(o.name, o.owner)
+	file, err := createFor(o.name, o.owner)
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func rewrite(ctx context.Context, path string, f *logdir.PrestartFile, logs []*b
 // createBeside returns an unfinished file that the next run removes if this one is killed. Its name is random, so that
 // no other run can put another unfinished file in its place.
 func createBeside(path string, owner logdir.Owner) (*outfile.Resumable, error) {
-	return createPrivate(path+"."+rand.Text()[:8]+bundle.Extension, owner)
+	return createFor(path+"."+rand.Text()[:8]+bundle.Extension, owner)
 }
 
 // hasExtents reports whether a file's index is intact, and has the batches of some logs at the same places.

@@ -26,7 +26,6 @@ func (r *recovery) fetch(ctx context.Context, v *visit, dir string, options coll
 	if err != nil {
 		return nil, err
 	}
-	file.Private = true
 	options.QuickProbeBytes = r.QuickProbeBytes
 	if err := r.request(ctx, v, agent.Collect, agent.Request{Collect: options}, nil, file); err != nil {
 		file.Discard()

@@ -77,7 +77,6 @@ func (r *recovery) fetchLogs(ctx context.Context, nodes []*node) (logs serverLog
 	if err != nil {
 		return logs, err
 	}
-	dir.Private = true
 	var senders []*node
 	for i, v := range visits {
 		if v.err != nil {

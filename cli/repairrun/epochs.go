@@ -1,6 +1,7 @@
 package repairrun
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -82,7 +83,8 @@ func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, fil
 			panic(fmt.Sprintf("repair: %s is not a target", p.Dir))
 		}
 		files[i].Written = dir + "/leader-epoch-checkpoint"
-		list = append(list, apply.File{Name: files[i].Written, Dir: p.Dir, Live: p.Live, Entries: p.Cache(), VerifyInputs: p.Verify})
+		list = append(list, apply.File{Name: files[i].Written, Dir: p.Dir, Live: p.Live, Entries: p.Cache(), VerifyInputs: p.Verify,
+			Neighbour: newestLog(p.Inputs[0].Partition)})
 	}
 	if len(list) == 0 {
 		return nil
@@ -150,4 +152,12 @@ func IsUnselected(c *logdir.Case, in *input.Options, path string) bool {
 		}
 	}
 	return false
+}
+
+// newestLog returns the last segment of a partition's directory, or else the directory itself.
+func newestLog(p *logdir.Partition) *logdir.File {
+	if len(p.Segments) == 0 {
+		return p.Self
+	}
+	return cmp.Or(p.Segments[len(p.Segments)-1].Log, p.Self)
 }

@@ -23,6 +23,17 @@
   register: access
   changed_when: false
 
+# Ansible's fetch does not keep the file's mode.
+- name: Create a private local folder
+  ansible.builtin.file:
+    path: "{{ fetch_to | dirname }}"
+    state: directory
+    mode: "0700"
+  when: (fetch_to | dirname) is not exists
+  delegate_to: localhost
+  vars:
+    ansible_become: false
+
 - name: Fetch the file
   ansible.builtin.fetch:
     src: "{{ work.path }}/{{ fetch_name }}"

@@ -15,9 +15,6 @@ import (
 // Dir is a directory that is being written. Write files into it, then call Commit. Calling Discard
 // instead removes everything that was written.
 type Dir struct {
-	// Private keeps the files that are written from now on from all other users.
-	Private bool
-
 	path   string // the target
 	stage  string // the temporary directory in which files are written
 	into   bool   // the target is an existing empty directory, and stage is inside it
@@ -53,7 +50,7 @@ func NewDir(path string) (*Dir, error) {
 	if d.stage, err = os.MkdirTemp(where, pattern); err != nil {
 		return nil, err
 	}
-	if err := os.Chmod(d.stage, 0o755); err != nil {
+	if err := MakeDirPrivate(d.stage); err != nil {
 		d.Discard()
 		return nil, err
 	}
@@ -82,14 +79,7 @@ func dangles(path string) bool {
 // WriteFile writes one file and flushes it to disk. name is a slash-separated path inside the
 // directory; missing parent directories are created. A zero modTime means the current time.
 func (d *Dir) WriteFile(name string, r io.Reader, modTime time.Time) error {
-	if !fs.ValidPath(name) || name == "." {
-		return &fs.PathError{Op: "create", Path: name, Err: fs.ErrInvalid}
-	}
-	if err := d.makeFolder(path.Dir(name)); err != nil {
-		return err
-	}
-	local := filepath.FromSlash(name)
-	f, err := d.root.OpenFile(local, os.O_WRONLY|os.O_CREATE|os.O_EXCL, modeOf(d.Private))
+	f, err := d.create(name)
 	if err != nil {
 		return err
 	}
@@ -101,12 +91,26 @@ func (d *Dir) WriteFile(name string, r io.Reader, modTime time.Time) error {
 		err = closeErr
 	}
 	if err == nil && !modTime.IsZero() {
-		err = d.root.Chtimes(local, modTime, modTime)
+		err = d.root.Chtimes(filepath.FromSlash(name), modTime, modTime)
 	}
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
 	return nil
+}
+
+func (d *Dir) create(name string) (*os.File, error) {
+	if !fs.ValidPath(name) || name == "." {
+		return nil, &fs.PathError{Op: "create", Path: name, Err: fs.ErrInvalid}
+	}
+	if err := d.makeFolder(path.Dir(name)); err != nil {
+		return nil, err
+	}
+	f, err := d.root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, privateMode(false))
+	if err == nil {
+		makePrivate(f, false)
+	}
+	return f, err
 }
 
 func (d *Dir) makeFolder(name string) error {
@@ -116,11 +120,16 @@ func (d *Dir) makeFolder(name string) error {
 	if err := d.makeFolder(path.Dir(name)); err != nil {
 		return err
 	}
-	if err := d.root.Mkdir(filepath.FromSlash(name), 0o755); err != nil {
+	if err := d.root.Mkdir(filepath.FromSlash(name), privateMode(true)); err != nil {
 		return err
 	}
 	d.folder[name] = true
-	return nil
+	made, err := d.root.Open(filepath.FromSlash(name))
+	if err != nil {
+		return err
+	}
+	makePrivate(made, true)
+	return made.Close()
 }
 
 // Commit makes the directory appear under its final name, complete and flushed to disk, or not at

@@ -3,10 +3,7 @@ package outfile
 import (
 	"bufio"
 	"fmt"
-	"io/fs"
 	"os"
-	"path"
-	"path/filepath"
 )
 
 // DirFile is a file that is being written inside a Dir, for content that arrives in pieces. Close
@@ -19,13 +16,7 @@ type DirFile struct {
 
 // Create begins a file in the directory; see WriteFile for the name.
 func (d *Dir) Create(name string) (*DirFile, error) {
-	if !fs.ValidPath(name) || name == "." {
-		return nil, &fs.PathError{Op: "create", Path: name, Err: fs.ErrInvalid}
-	}
-	if err := d.makeFolder(path.Dir(name)); err != nil {
-		return nil, err
-	}
-	f, err := d.root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, modeOf(d.Private))
+	f, err := d.create(name)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,9 @@
 // Nothing that exists is ever overwritten: [ErrExists] names it. A run that fails or
 // is killed leaves at most a temporary name beside the target, never half a target.
 //
+// Files have mode 0600 and directories 0700; only [Publish] follows the umask. What root
+// writes under sudo belongs to the user who called sudo.
+//
 // A directory that exists and is empty may be filled; then its entries appear one
 // after the other, since the directory itself belongs to the user.
 //

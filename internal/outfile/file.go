@@ -20,9 +20,6 @@ const bufferSize = 256 << 10
 // File is a file that is being written. Write to it, then call Commit. Calling Discard instead
 // removes what was written. If a write fails, Commit returns that error too.
 type File struct {
-	// Private keeps the file from all other users, as a file with records must be.
-	Private bool
-
 	path string // the target
 	tmp  *os.File
 	w    *bufio.Writer
@@ -45,6 +42,7 @@ func Create(path string) (*File, error) {
 		}
 		return nil, err
 	}
+	makePrivate(tmp, false)
 	return &File{path: path, tmp: tmp, w: bufio.NewWriterSize(tmp, bufferSize)}, nil
 }
 
@@ -61,9 +59,6 @@ func (f *File) Commit() error {
 		return err
 	}
 	tmp := f.tmp
-	if err := tmp.Chmod(modeOf(f.Private)); err != nil {
-		return err
-	}
 	if err := tmp.Sync(); err != nil {
 		return err
 	}
@@ -80,13 +75,6 @@ func (f *File) Commit() error {
 func (f *File) CommitAs(path string) error {
 	f.path = path
 	return f.Commit()
-}
-
-func modeOf(private bool) fs.FileMode {
-	if private {
-		return 0o600
-	}
-	return 0o644
 }
 
 // Discard abandons the file and removes it. After Commit it does nothing.

@@ -64,7 +64,7 @@ func TestFile(t *testing.T) {
 	same(t, dir, map[string]string{"lost.jsonl": "one\ntwo\n"})
 	info, err := os.Stat(path)
 	must(t, err)
-	if info.Mode().Perm() != 0o644 {
+	if info.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v", info.Mode())
 	}
 }

@@ -1,6 +1,7 @@
 package outfile
 
 import (
+	"crypto/rand"
 	"errors"
 	"io/fs"
 	"os"
@@ -9,8 +10,13 @@ import (
 
 // Replace atomically replaces a status file. If that fails, as on a full disk, it removes the
 // previous file, which could otherwise be mistaken for the current status.
-func Replace(path string, content []byte) error {
-	err := replace(path, content)
+func Replace(path string, content []byte) error { return replace(path, content, true) }
+
+// Publish is Replace for metrics, which another user collects. The umask decides their mode.
+func Publish(path string, content []byte) error { return replace(path, content, false) }
+
+func replace(path string, content []byte, isPrivate bool) error {
+	err := writeOver(path, content, isPrivate)
 	if err != nil {
 		os.Remove(path)
 	}
@@ -20,14 +26,22 @@ func Replace(path string, content []byte) error {
 	return err
 }
 
-func replace(path string, content []byte) error {
-	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".kafsck-*")
+func writeOver(path string, content []byte, isPrivate bool) error {
+	mode := fs.FileMode(0o666)
+	if isPrivate {
+		mode = privateMode(false)
+	}
+	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".kafsck-"+rand.Text()[:10])
+	tmp, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
 	defer os.Remove(tmp.Name())
+	if isPrivate {
+		makePrivate(tmp, false)
+	}
 	_, err = tmp.Write(content)
-	if err := errors.Join(err, tmp.Chmod(modeOf(false)), tmp.Sync(), tmp.Close()); err != nil {
+	if err := errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
 		return err
 	}
 	if err := os.Rename(tmp.Name(), path); err != nil {

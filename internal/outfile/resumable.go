@@ -25,8 +25,10 @@ func Resume(path string) (*Resumable, error) {
 		return nil, exists(path)
 	}
 	name := path + PartialSuffix
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
-	if errors.Is(err, fs.ErrExist) {
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, privateMode(false))
+	if err == nil {
+		makePrivate(f, false)
+	} else if errors.Is(err, fs.ErrExist) {
 		if info, err := os.Lstat(name); err != nil || !info.Mode().IsRegular() {
 			return nil, exists(name)
 		}
@@ -42,11 +44,9 @@ func Resume(path string) (*Resumable, error) {
 	return &Resumable{f, path}, nil
 }
 
-// MakePrivate keeps the file from all other users, unless its file system has no modes.
-func (r *Resumable) MakePrivate() { _ = r.Chmod(modeOf(true)) }
-
 // Keep truncates the file to size bytes. Writing continues at that position.
 func (r *Resumable) Keep(size int64) error {
+	_ = r.Chmod(privateMode(false)) // An earlier release began the file with a wider mode. Some file systems have none.
 	_, err := r.Seek(size, io.SeekStart)
 	return errors.Join(err, r.Truncate(size))
 }

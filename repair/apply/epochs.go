@@ -14,6 +14,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/format/checkpoint"
 	"kafsck/internal/outfile"
+	"kafsck/logdir"
 	"kafsck/repair/plan"
 )
 
@@ -32,6 +33,8 @@ type File struct {
 	Entries epoch.Cache
 	// VerifyInputs returns plan.ErrChanged if a file has changed since the entries were derived from it.
 	VerifyInputs func() error
+	// Neighbour, if not nil, gives the file its mode and owner, so that the broker can read a copy of it.
+	Neighbour *logdir.File
 }
 
 // dir is the part of outfile.Dir that Epochs uses. Tests substitute one that fails.
@@ -109,11 +112,23 @@ func write(out string, files []File, open func() (dir, error)) error {
 		return err
 	}
 	for _, f := range files {
-		if err := verify(filepath.Join(out, filepath.FromSlash(f.Name)), f.Entries); err != nil {
+		at := filepath.Join(out, filepath.FromSlash(f.Name))
+		if err := verify(at, f.Entries); err != nil {
 			return err
+		}
+		if f.Neighbour != nil {
+			makeLike(at, f.Neighbour)
 		}
 	}
 	return nil
+}
+
+// makeLike gives a file the mode and owner of another, as far as this user and the file system can.
+func makeLike(path string, model *logdir.File) {
+	_ = os.Chmod(path, model.Mode&0o666|0o600)
+	if o := model.Owner; o.Known && os.Lchown(path, int(o.UID), int(o.GID)) != nil {
+		_ = os.Lchown(path, -1, int(o.GID))
+	}
 }
 
 // verify reads a written file back and compares it with its entries.

@@ -39,7 +39,7 @@ func input(t *testing.T) (dir string, files []File) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files = append(files, File{"t-0/leader-epoch-checkpoint", plan.Dir, plan.Live, plan.Cache(), plan.Verify})
+		files = append(files, File{"t-0/leader-epoch-checkpoint", plan.Dir, plan.Live, plan.Cache(), plan.Verify, nil})
 	}
 	return dir, files
 }

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"kafsck/repair/plan"
 )
@@ -77,6 +79,60 @@ func (x *run) asNew(t *target) fs.FileInfo {
 	}
 	x.asNewIn[key] = best
 	return best
+}
+
+// setUpNewFolders gives the folders of a result that no input has the owner and mode of their neighbours. They would
+// otherwise be as private as the output directory, and a broker could not use them once they are moved out of it.
+func (x *run) setUpNewFolders() error {
+	stage, err := os.Stat(x.stage)
+	if err != nil {
+		return err
+	}
+	models := map[string]fs.FileInfo{}
+	for _, t := range x.l.files {
+		for dir := parent(t.file); t.root.infos[dir] == nil; dir = parent(dir) {
+			if at := filepath.Join(x.stage, filepath.FromSlash(t.root.Name), filepath.FromSlash(dir)); at != x.stage && models[at] == nil {
+				models[at] = x.modelOfFolder(t, dir)
+			}
+			if dir == "." {
+				break
+			}
+		}
+	}
+	for _, at := range slices.Sorted(maps.Keys(models)) {
+		as := inherited{stage, fs.ModeDir | 0o755} // the mode that Kafka's folders usually have
+		if model := inheritedFrom(models[at], true); model != nil {
+			as = inherited{model, model.Mode() | 0o700}
+		}
+		if err := x.sys.CopyAttributes(at, as); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// modelOfFolder returns the folder whose attributes a new folder above a file takes, or nil if that file shows none. It
+// is the root, or in a new root the counterpart among the inputs from which the file is composed.
+func (x *run) modelOfFolder(t *target, dir string) fs.FileInfo {
+	if !t.root.New {
+		return t.root.infos[t.root.prefix()]
+	}
+	if len(t.edit.Pieces) == 0 {
+		return nil
+	}
+	piece := t.edit.Pieces[0]
+	from := x.l.roots[piece.Root]
+	if from.File {
+		return nil
+	}
+	if dir != "." {
+		dir = from.inside(parent(piece.File))
+	}
+	info, err := from.fsys.Lstat(dir)
+	if err != nil {
+		return nil
+	}
+	return info
 }
 
 // newestIn caches newest, because it is called on the log directory for every file of a new partition directory.

@@ -57,7 +57,6 @@ func WritePatches(ctx context.Context, p *plan.Plan, opt Options) (*Patched, err
 		return nil, err
 	}
 	defer dir.Discard()
-	dir.Private = true
 	carried, written := editable(p), &Patched{NotDone: l.left}
 	carried.Actions = slices.DeleteFunc(carried.Actions, func(a plan.Action) bool { return !a.Carried() })
 	for _, patch := range carried.Patches() {

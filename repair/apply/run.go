@@ -21,6 +21,7 @@ import (
 	"kafsck/format/checkpoint"
 	"kafsck/format/manifest"
 	"kafsck/format/restorecall"
+	"kafsck/internal/outfile"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
@@ -235,6 +236,9 @@ func (x *run) runOut(ctx context.Context) (*Done, error) {
 		return nil, err
 	}
 	defer release()
+	if err := outfile.MakeDirPrivate(x.stage); err != nil {
+		return nil, &Stopped{err, x.stage}
+	}
 	if found {
 		if err := x.prune(); err != nil {
 			return nil, &Stopped{err, x.stage}
@@ -314,7 +318,7 @@ func (x *run) fill(ctx context.Context, out string) error {
 	if err := x.writeLists(); err != nil {
 		return err
 	}
-	if err := cmp.Or(x.copyFolderAttributes(x.stage), x.copyFolderAttributes(filepath.Join(x.stage, lostFound))); err != nil {
+	if err := cmp.Or(x.copyFolderAttributes(x.stage), x.copyFolderAttributes(filepath.Join(x.stage, lostFound)), x.setUpNewFolders()); err != nil {
 		return err
 	}
 	if err := syncTree(x.sys, x.stage); err != nil {

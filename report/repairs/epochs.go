@@ -212,7 +212,7 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 			diffs.Add("  " + visible.Command("diff", "-u", f.Typed, fresh))
 			moves.Add("  " + visible.Command("mv", f.Typed, f.Typed+".damaged"))
 		}
-		moves.Add("  " + visible.Command("cp", fresh, f.Typed))
+		moves.Add("  " + visible.Command("cp", "-p", fresh, f.Typed))
 	}
 	var out page.Lines
 	if len(diffs) > 0 {

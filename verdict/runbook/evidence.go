@@ -1,7 +1,9 @@
 package runbook
 
 import (
+	"path"
 	"slices"
+	"strconv"
 
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -306,6 +308,15 @@ func AfterCollect(needsZooKeeper, supplement bool) (list steps.List) {
 		addTo(&list, steps.AddInput, "collect ZooKeeper's data", nil, "On a ZooKeeper server, run kafsck collect on its dataDir and dataLogDir.")
 	}
 	addTo(&list, steps.AddInput, "run kafsck on the bundles", nil, "Put the bundles of all nodes in one folder, and run kafsck on it.")
+	return list
+}
+
+// BeforeFetch returns the step for a file that sudo has had another user write, so that its caller cannot read it. The
+// copy replaces no file.
+func BeforeFetch(file string, writer int) (list steps.List) {
+	s := addTo(&list, steps.Manual, "copy the bundle", nil, "Only the user that wrote the bundle can read it. Make a copy in your home directory, and use that.")
+	read := visible.Command("sudo", "-u", "#"+strconv.Itoa(writer), "cat", file)
+	s.Command = "(umask 077 && set -C && " + read + " > ~/" + visible.Word(path.Base(file)) + ")"
 	return list
 }
 

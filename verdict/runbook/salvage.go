@@ -47,7 +47,7 @@ func AfterSalvage(p *plan.Plan, out, commandConfig string) (list steps.List) {
 			addTo(&list, steps.Manual, "check the inputs", nil, "The result has only the records of %s. If one of those brokers is not among these inputs, or has run since, "+
 				"do not go on: the next step would drop its records. Salvage new copies of all that still have their disks.", words.Few(p.Paths, examples))
 			addTo(&list, steps.Manual, "put the result in place", nil, "For every replica of those partitions, move its directory out of the log directory, and keep it. "+
-				"Put a copy of the one from %s in its place, owned by the broker's user. Also copy its lines of the checkpoint files.", at)
+				"As root, put a copy of the one from %s in its place, owned by the broker's user. Also copy its lines of the checkpoint files.", at)
 		}
 	}
 	if list.Has(steps.Stop) {
