@@ -2,11 +2,14 @@ package tui
 
 import (
 	"context"
+	"io/fs"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/logdir"
 	"kafsck/tui/overview"
@@ -122,4 +125,22 @@ func LostCells(t *testing.T, dir string) map[string][2]string {
 		s.keys("j")
 	}
 	return cells
+}
+
+// StagesIn returns the folders that have log directories.
+func StagesIn(t *testing.T, root string) (stages []string) {
+	err := filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
+		stage := filepath.Dir(filepath.Dir(path))
+		if err == nil && e.Name() == "meta.properties" && stage != root {
+			stages = lists.AppendNew(stages, stage)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A folder with further stages mixes unrelated clusters, whose partitions have the same names.
+	return lists.Without(stages, func(dir string) bool {
+		return slices.ContainsFunc(stages, func(other string) bool { return strings.HasPrefix(other, dir+string(filepath.Separator)) })
+	})
 }

@@ -23,14 +23,18 @@ var filterHelp = [][2]string{
 // mainIntents are the global keys that the short help lists, apart from those that move the cursor.
 var mainIntents = []ui.Intent{
 	ui.Open, goBack, ui.NextPane, openCase, openFilter, ui.SortBy, ui.Next, ui.Faults,
-	ui.Mark, openFindings, openCopy, openSave, showCommand, reload, openCommand, quit,
+	ui.Mark, openFindings, openCopy, openSave, showCommand, openCommand, quit,
 	state.VerdictBinding.Intent, state.MetadataBinding.Intent, state.TxnsBinding.Intent,
 }
 
 // openHelp shows the keys of the current screen and the main global ones. It fits a window of 80×24.
 func (a *app) openHelp() {
 	s := a.top().screen
-	global := slices.DeleteFunc(globalKeysOf(s), func(b ui.Binding) bool { return !slices.Contains(mainIntents, b.Intent) })
+	table, isTable := s.(ui.Sortable)
+	isUnsortable := isTable && table.Unsortable() != ""
+	global := slices.DeleteFunc(globalKeysOf(s), func(b ui.Binding) bool {
+		return !slices.Contains(mainIntents, b.Intent) || (b.Intent == ui.SortBy && isUnsortable)
+	})
 	lines := slices.Concat(
 		keyColumns("This view", s.Bindings(), a.w),
 		keyColumns("Everywhere", global, a.w),
@@ -46,7 +50,7 @@ func (a *app) openHelp() {
 		half := len(signs)/2 + 1
 		lines = append(lines, "The map", "  "+strings.Join(signs[:half], "  "), "  "+strings.Join(signs[half:], "  "))
 	}
-	a.overlay = &overlay{title: "Help: press ? again for all keys, the signs, the commands and the filters", lines: lines, headed: true, brief: true}
+	a.overlay = &overlay{title: "Help: press ? again for all keys, the signs, the commands and the filters", lines: lines, isHelp: true, brief: true}
 	a.overlay.copyText = strings.Join(a.overlay.lines, "\n")
 }
 
@@ -56,13 +60,21 @@ func keyColumns(heading string, keys []ui.Binding, width int) []string {
 	if len(keys) == 0 {
 		return nil
 	}
-	rows := len(keys)
+	var entries [][2]string
+	for _, b := range keys {
+		if b.IsOpposite {
+			entries[len(entries)-1][0] += " " + keyName(b.Keys[0])
+		} else {
+			entries = append(entries, [2]string{keyName(b.Keys[0]), short(b.Help)})
+		}
+	}
+	rows := len(entries)
 	if width >= 80 {
 		rows = (rows + 1) / 2
 	}
 	lines := append([]string{heading}, slices.Repeat([]string{"  "}, rows)...)
-	for i, b := range keys {
-		lines[1+i%rows] += ui.Fit(keyName(b.Keys[0]), keyWidth) + ui.Fit(short(b.Help), helpWidth) + words.If(i < rows, " ", "")
+	for i, entry := range entries {
+		lines[1+i%rows] += ui.Fit(entry[0], keyWidth) + ui.Fit(entry[1], helpWidth) + words.If(i < rows, " ", "")
 	}
 	return lines
 }
@@ -119,9 +131,9 @@ func (a *app) openFullHelp() {
 		lines = append(lines, "  "+ui.Fit(l.Symbol(), 18)+" "+l.Word())
 	}
 	lines = append(lines, "  "+ui.Fit("a", 18)+" aborted record", "  "+ui.Fit("m", 18)+" marker, or another control record")
-	head("The map above the records; d, o and ^ also stand before a row")
+	head("The map above the records; d, t, o and ^ also stand before a row")
 	for _, sign := range logmap.Signs() {
 		lines = append(lines, "  "+ui.Fit(sign[0], 18)+" "+sign[1])
 	}
-	a.overlay = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), headed: true}
+	a.overlay = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), isHelp: true}
 }

@@ -51,8 +51,10 @@ func (a *app) key(m tea.KeyMsg) {
 			a.setClipboard(a.overlay.copyText, "text")
 			return
 		case quit, stopTasks:
-			a.dispatch(b)
-			return
+			if b.Intent == stopTasks || !a.overlay.isHelp {
+				a.dispatch(b)
+				return
+			}
 		}
 		retry := a.overlay.retry
 		if a.overlay = nil; retry != nil && key != "esc" {

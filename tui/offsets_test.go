@@ -5,7 +5,6 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"math"
 	"path/filepath"
 	"slices"
@@ -134,24 +133,6 @@ func checkSameOffsets(t *testing.T, dir string) {
 	}
 }
 
-// stagesIn returns the folders that have log directories.
-func stagesIn(t *testing.T, root string) (stages []string) {
-	err := filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
-		stage := filepath.Dir(filepath.Dir(path))
-		if err == nil && e.Name() == "meta.properties" && stage != root {
-			stages = lists.AppendNew(stages, stage)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	// A folder with further stages mixes unrelated clusters, whose partitions have the same names.
-	return lists.Without(stages, func(dir string) bool {
-		return slices.ContainsFunc(stages, func(other string) bool { return strings.HasPrefix(other, dir+string(filepath.Separator)) })
-	})
-}
-
 func TestSameOffsetsInEveryView(t *testing.T) {
 	names := []string{"divergence", "unclean-three-replicas"}
 	if fixture.Exhaustive() {
@@ -165,7 +146,7 @@ func TestSameOffsetsInEveryView(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir() // not every archive has a folder of its own name
 			fixture.UnpackTo(t, name, root)
-			for _, dir := range stagesIn(t, root) {
+			for _, dir := range tui.StagesIn(t, root) {
 				t.Run(strings.TrimPrefix(dir, filepath.Join(root, name)+"/"), func(t *testing.T) { checkSameOffsets(t, dir) })
 			}
 		})

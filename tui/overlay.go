@@ -16,8 +16,8 @@ type overlay struct {
 	lines []string // not escaped
 	ui.Scroller
 	copyText string // what y copies
-	// headed means that unindented lines are headings.
-	headed bool
+	// isHelp means that unindented lines are headings, and that q only closes it, as in less.
+	isHelp bool
 	// brief marks the short help, in which ? opens the full one.
 	brief bool
 	// wrapped means that the lines were laid out for the full width of the terminal.
@@ -79,7 +79,7 @@ func (o *overlay) view(w, h int, st *ui.Theme) []string {
 	margin := words.If(o.wrapped, "", " ")
 	for _, l := range o.lines {
 		l = visible.Escape(l)
-		head := o.headed && !strings.HasPrefix(l, " ")
+		head := o.isHelp && !strings.HasPrefix(l, " ")
 		for _, part := range o.wrapLine(l, w-2*len(margin)) {
 			if head {
 				part = st.Header.Render(part)

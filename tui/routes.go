@@ -61,6 +61,11 @@ func (a *app) openNamed(s namedScreen, arg string) (ui.Screen, error) {
 	if a.session.Source == nil && s.name != state.ToFindings {
 		return nil, state.ErrNotOpen
 	}
+	if list, ok := a.top().screen.(interface{ Segments() ui.Screen }); ok && s.name == state.ToSegments && arg == "" {
+		if segments := list.Segments(); segments != nil {
+			return segments, nil
+		}
+	}
 	r, broker, err := state.ScreenRoute{Screen: s.name, Partition: -1}, "", error(nil)
 	if s.name == state.ToSegments {
 		arg, broker, _ = strings.Cut(arg, " ")

@@ -87,7 +87,7 @@ func TestDeletedRecordsDoNotLookLive(t *testing.T) {
 }
 
 func TestAnOpenTransactionIsAnEventAndAFault(t *testing.T) {
-	s := onTransactions(t, 80, 24).matches(`─o+\^ `)
+	s := onTransactions(t, 80, 24).matches(`─[o┬]+\^ `)
 	s.goesTo("n", "108").sees("the last stable offset is 108: producer 2 has an open transaction", "›o")
 	s.keys("j", "j").sees("›o", "transaction: committed", "consumers wait at the open transaction at offset 108")
 }

@@ -188,7 +188,7 @@ func (a *app) status() string {
 	left, awaited := "", a.firstJob(true)
 	switch {
 	case a.overlay != nil && a.notice.text == "":
-		left = a.styles.Dim.Render("j k scroll, y copies, q quits; any other key closes this")
+		left = a.styles.Dim.Render(words.If(a.overlay.isHelp, "j k scroll, y copies; q or any other key closes this", "j k scroll, y copies, q quits; any other key closes this"))
 	case a.notice.text != "":
 		left = visible.Escape(a.notice.text)
 		if a.notice.level >= narrate.LevelWarning {
@@ -201,7 +201,7 @@ func (a *app) status() string {
 		left = a.styles.Level(narrate.LevelUnread).Render(ui.CutPath("E ", visible.Escape(e.failed.Error()), max(a.w-12, minWidth-12)))
 	}
 	right := ""
-	if p, ok := e.screen.(ui.Positioned); ok {
+	if p, ok := e.screen.(ui.Positioned); ok && (a.overlay == nil || !a.overlay.isHelp) {
 		right = visible.Escape(p.Position())
 	}
 	if f, ok := e.screen.(ui.Filterable); ok && f.Filter() != "" {
@@ -230,7 +230,7 @@ func (a *app) hints(e *entry, w int) string {
 		return fits
 	}
 	for _, b := range e.screen.Bindings() {
-		if !add(b.Keys[0], cmp.Or(b.Hint, short(b.Help)), len("  ? help")) {
+		if !b.IsOpposite && !add(b.Keys[0], cmp.Or(b.Hint, short(b.Help)), len("  ? help")) {
 			break
 		}
 	}

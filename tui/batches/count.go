@@ -14,6 +14,7 @@ type FrameCount struct {
 	Batches, records, other int64
 	faults                  int64
 	First, Last             int64 // smallest and largest timestamp in milliseconds, or -1 if there is none
+	Contents                logseek.Contents
 }
 
 func (c FrameCount) Text() string {
@@ -28,6 +29,7 @@ func (c FrameCount) Text() string {
 }
 
 func (c *FrameCount) add(f *logseek.Frame) {
+	c.Contents.Add(f)
 	if !f.InLog() {
 		c.other++
 		return

@@ -94,7 +94,16 @@ func (d directory) open(f *logdir.File, position int64) ui.Screen {
 
 // OpenSegments returns the table of the segments and other files of a copy that has been read.
 func OpenSegments(w *state.Session, p *model.Partition, c *model.Copy) ui.Screen {
-	return newSegments(directory{w, p, c, c.Log.Partition})
+	return newSegments(directory{w, p, c, c.Log.Partition}, nil)
+}
+
+// OpenSegmentsAt is like OpenSegments for the directory of a log, and selects the log's current segment. p may be nil.
+func OpenSegmentsAt(w *state.Session, p *model.Partition, l *batches.Log) ui.Screen {
+	d := directory{w: w, part: l.Dir()}
+	if p != nil && state.CopyIn(p, d.part) != nil {
+		d.p, d.c = p, state.CopyIn(p, d.part)
+	}
+	return newSegments(d, l.File())
 }
 
 // OpenCopy opens the segments of a copy, or says why it cannot. c may be nil.
@@ -121,7 +130,7 @@ func OpenDirectory(w *state.Session, i int, broker string) (ui.Screen, error) {
 	}
 	for _, part := range w.DirsOf(w.Refs[i]) {
 		if broker == "" || part.LogDir.Broker.String() == broker {
-			return newSegments(directory{w: w, part: part}), nil
+			return newSegments(directory{w: w, part: part}, nil), nil
 		}
 	}
 	return nil, fmt.Errorf("found no directory for %s on broker %s", w.Refs[i].Name, broker)

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
+	"kafsck/incident/check"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/logdir/logseek"
@@ -19,15 +19,17 @@ import (
 
 // segmentRow is a row of the segments screen. It stands for a segment or for a single file.
 type segmentRow struct {
-	seg      *logdir.Segment // nil for a single file
-	file     *logdir.File    // for a segment, its .log file, or its first file if it has no .log
+	seg      *logdir.Segment // nil for a single file and for a remote segment
+	file     *logdir.File    // for a local segment, its .log file, or its first file if it has no .log
+	remote   *check.RemoteSegment
 	state    string
+	indexes  string
 	level    narrate.Level
 	note     string
 	inLogDir bool // the file lies in the log directory above the partition directory
 }
 
-func (x *segmentRow) name() string { return words.If(x.inLogDir, "../internal/", "") + x.file.Name }
+func (x *segmentRow) name() string { return words.If(x.inLogDir, "../", "") + x.file.Name }
 
 func modifiedColumn(list []segmentRow) ui.Column {
 	c := ui.TextColumn("modified", 0, func(i int) string { return list[i].file.ModTime.UTC().Format(time.DateTime) })
@@ -51,44 +53,10 @@ func fileRows(w *state.Session, list []segmentRow) *ui.Rows {
 	}
 }
 
-// segmentRows returns the table of segments and other files. Cells whose values have not been read
-// yet show a placeholder.
-func segmentRows(w *state.Session, list []segmentRow, facts []segmentFacts) *ui.Rows {
-	facts = slices.Clone(facts)
-	pending := func(i int) bool { return !facts[i].known }
-	knownTime := func(ms int64) string { return words.If(ms < 0, "", ui.Timestamp(ms)) }
-	bySize := func(f *logdir.File, header, entry int64) int64 {
-		if f == nil {
-			return -1
-		}
-		return max(f.Size-header, 0) / entry
-	}
-	return &ui.Rows{
-		Count:    len(list),
-		Severity: func(i int) narrate.Level { return max(list[i].level, narrate.LevelUnread.When(facts[i].problem != "")) },
-		Path:     func(i int) string { return w.Quoted(list[i].file.Path) },
-		JSON:     func(i int) any { return segmentJSON(&list[i], &facts[i]) },
-		Columns: slices.Concat([]ui.Column{
-			ui.TextColumn("segment", 34, func(i int) string { return list[i].name() }),
-			ui.TextColumn("state", 0, func(i int) string { return list[i].state }).
-				ShownAs(func(i int) string { return words.If(list[i].state == "live", "in the log", list[i].state) }),
-			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return list[i].file.Size }),
-			ui.OptionalColumn("batches", words.Comma, "", func(i int) int64 { return facts[i].Batches }).Unless(pending, ""),
-			ui.TextColumn("what", 32, func(i int) string { return cmp.Or(facts[i].problem, list[i].note) }),
-		}, ui.AllUnless(func(i int) bool { return list[i].seg == nil }, "",
-			ui.TimeColumn("first time", knownTime, func(i int) int64 { return facts[i].FirstMs }).Unless(pending, "…"),
-			ui.TimeColumn("last time", knownTime, func(i int) int64 { return facts[i].LastMs }).Unless(pending, "…"),
-			ui.OptionalColumn("index", words.Comma, "?", func(i int) int64 { return facts[i].IndexEntries }).
-				Unless(pending, "…").Unless(func(i int) bool { return list[i].seg.Index == nil }, "-"),
-			ui.OptionalColumn("timeindex", words.Comma, "?", func(i int) int64 { return facts[i].TimeEntries }).
-				Unless(pending, "…").Unless(func(i int) bool { return list[i].seg.TimeIndex == nil }, "-"),
-			ui.OptionalColumn("aborted txns", words.Comma, "-", func(i int) int64 { return bySize(list[i].seg.TxnIndex, 0, segment.TxnEntrySize) }),
-			ui.OptionalColumn("producers", words.Comma, "-", func(i int) int64 { return bySize(list[i].seg.Snapshot, 10, segment.SnapshotEntrySize) }),
-		), []ui.Column{modifiedColumn(list)}),
-	}
-}
-
 func segmentJSON(x *segmentRow, f *segmentFacts) any {
+	if x.remote != nil {
+		return map[string]any{"baseOffset": x.remote.From, "state": x.state}
+	}
 	out := map[string]any{"file": x.file.Path, "bytes": x.file.Size}
 	if !x.file.ModTime.IsZero() {
 		out["modified"] = x.file.ModTime.UTC().Format(time.RFC3339)
@@ -123,7 +91,7 @@ func kindName(f *logdir.File) string {
 // segmentFacts is the summary of a segment, once it has been read.
 type segmentFacts struct {
 	logseek.Summary
-	row     int
+	segment *logdir.Segment
 	known   bool
 	problem string // describes a failed read; empty if there was none
 }
@@ -134,7 +102,7 @@ func readFacts(list []segmentRow) ui.Task {
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
 		add, due := ui.Progress(ctx, "summarising the segments", int64(len(list)), false), ui.Throttle()
 		var fresh []segmentFacts
-		for i, x := range list {
+		for _, x := range list {
 			if add(1); x.seg == nil || x.seg.Log == nil {
 				continue
 			}
@@ -142,7 +110,7 @@ func readFacts(list []segmentRow) ui.Task {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			f := segmentFacts{Summary: summary, row: i, known: true}
+			f := segmentFacts{Summary: summary, segment: x.seg, known: true}
 			if err != nil {
 				f.problem = readFailure(err, x.seg)
 			}

@@ -16,75 +16,107 @@ import (
 	"kafsck/verdict/narrate"
 )
 
-// segmentsScreen lists the segments and the other files of a partition directory. Tab switches to a
-// table with one row for each file.
+// segmentsScreen lists the segments of a partition directory. Tab switches to a table with one row for each file.
 type segmentsScreen struct {
 	*ui.Table
 	directory
 	segments  *ui.Table
-	files     *ui.Table
-	list, all []segmentRow   // the rows of the segment table and of the file table
-	facts     []segmentFacts // one for each row of list
+	files     *ui.Table    // nil until it is shown
+	list, all []segmentRow // the rows of the segment table and of the file table
+	judged    fileFindings
+	facts     map[*logdir.Segment]segmentFacts
 	// unread counts the segments with a file that could not be read. firstUnread describes the
 	// first such failure.
 	unread      int
 	firstUnread string
 }
 
-func newSegments(d directory) *segmentsScreen {
-	s, w, p, part := &segmentsScreen{directory: d}, d.w, d.p, d.part
-	levels := map[string]narrate.Level{}
-	note := map[string]string{}
+// nearRows is more than a screen has.
+const nearRows = 100
+
+// newSegments selects the segment that has a .log file, which may be nil.
+func newSegments(d directory, selected *logdir.File) *segmentsScreen {
+	s := &segmentsScreen{directory: d, segments: ui.NewTable(&ui.Rows{}, 1), facts: map[*logdir.Segment]segmentFacts{}}
+	s.Table = s.segments
+	s.listSegments(selected)
+	if len(s.list) == 0 {
+		s.showFiles()
+	}
+	return s
+}
+
+// listSegments makes the rows from the present analysis.
+func (s *segmentsScreen) listSegments(selected *logdir.File) ui.Task {
+	s.judged = s.findingsByFile()
+	s.list = s.remoteRows()
 	inReplica := map[*logdir.Segment]bool{}
-	if p != nil {
-		for i := range p.Findings {
-			f := &p.Findings[i]
-			if l := narrate.LevelOf(f.Severity); f.At.File != "" && l > levels[f.At.File] {
-				levels[f.At.File], note[f.At.File] = l, string(f.Code)
-			}
-		}
-		for _, x := range d.c.Log.Segments {
+	if s.c != nil {
+		for _, x := range s.c.Log.Segments {
 			inReplica[x] = true
 		}
 	}
-	inSegment := map[*logdir.File]bool{}
-	for _, x := range part.Segments {
+	checkedBelow := s.indexesCheckedBelow()
+	for _, x := range s.part.Segments {
+		if x.Log == nil && x.Index == nil && x.TimeIndex == nil && x.TxnIndex == nil {
+			continue // a producer snapshot alone, as at the log end
+		}
 		r := segmentRow{seg: x, file: filesOf(x)[0], state: s.stateOf(x, inReplica[x])}
+		r.indexes = s.indexesOf(x, inReplica[x] && x.BaseOffset < checkedBelow)
 		for _, f := range filesOf(x) {
-			inSegment[f] = true
-			if l := levels[f.Path]; l > r.level {
-				r.level, r.note = l, note[f.Path]
-			}
-			if f.Err != nil {
-				r.level, r.note = narrate.LevelUnread, f.Err.Error()
+			if found := s.judged.of(f); found.level > r.level {
+				r.level, r.note = found.level, found.note
 			}
 		}
 		s.list = append(s.list, r)
 	}
-	addFile := func(f *logdir.File, inLogDir bool) {
-		r := segmentRow{file: f, state: "file", level: levels[f.Path], note: note[f.Path], inLogDir: inLogDir}
-		if f.Err != nil {
-			r.level, r.note = narrate.LevelUnread, f.Err.Error()
-		} else if r.note == "" {
-			r.note = f.Why
-		}
-		s.all = append(s.all, r)
-		if !inSegment[f] {
-			s.list = append(s.list, r)
-		}
+	task := s.segments.SetRows(segmentRows(s.w, s.list, s.facts))
+	if selected != nil {
+		s.segments.SelectRow(slices.IndexFunc(s.list, func(r segmentRow) bool { return r.file == selected }))
 	}
-	for f := range part.AllFiles() {
-		addFile(f, false)
+	return task
+}
+
+func (s *segmentsScreen) showFiles() {
+	if s.files == nil {
+		s.files = ui.NewTable(s.listFiles(), 1)
 	}
-	for f := range part.LogDir.AllFiles() {
+	s.Table = s.files
+}
+
+func (s *segmentsScreen) listFiles() *ui.Rows {
+	s.all = nil
+	add := func(f *logdir.File, inLogDir bool) {
+		found := s.judged.of(f)
+		s.all = append(s.all, segmentRow{file: f, level: found.level, note: cmp.Or(found.note, f.Why), inLogDir: inLogDir})
+	}
+	for f := range s.part.AllFiles() {
+		add(f, false)
+	}
+	for f := range s.part.LogDir.AllFiles() {
 		if !f.Mode.IsDir() {
-			addFile(f, true)
+			add(f, true)
 		}
 	}
-	s.facts = make([]segmentFacts, len(s.list))
-	s.segments, s.files = ui.NewTable(segmentRows(w, s.list, s.facts), 1), ui.NewTable(fileRows(w, s.all), 1)
-	s.Table = s.segments
-	return s
+	return fileRows(s.w, s.all)
+}
+
+// Refresh takes the analysis of the partition when the session has one that has read more.
+func (s *segmentsScreen) Refresh(ctl ui.Control) ui.Task {
+	p := s.w.Cached(s.w.IndexOfDir(s.part))
+	if p == nil || (s.p != nil && state.UnreadBytes(p) >= state.UnreadBytes(s.p)) || state.CopyIn(p, s.part) == nil {
+		return nil
+	}
+	var selected *logdir.File
+	if row := s.segments.Row(); row >= 0 {
+		selected = s.list[row].file
+	}
+	s.p, s.c = p, state.CopyIn(p, s.part)
+	s.segments.Reset(s.segments.Rows) // Remote segments may come before the others.
+	task := s.listSegments(selected)
+	if s.files != nil {
+		ctl.Run(s.files.SetRows(s.listFiles()))
+	}
+	return task
 }
 
 // filesOf returns the files that a segment has, starting with the .log.
@@ -96,8 +128,6 @@ func filesOf(x *logdir.Segment) []*logdir.File {
 // to the replica that the screen shows.
 func (s *segmentsScreen) stateOf(x *logdir.Segment, inReplica bool) string {
 	switch {
-	case x.Log == nil && x.Index == nil && x.TimeIndex == nil && x.TxnIndex == nil:
-		return "snapshot only"
 	case x.Log == nil:
 		return "no .log"
 	case inReplica:
@@ -125,10 +155,49 @@ func (s *segmentsScreen) Command() string {
 
 func (s *segmentsScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		ui.Enter("open", "open the file"),
+		ui.Key("r", "records", "the records of this segment", s.openRecords),
+		ui.Key("i", "index", "the entries of its index; tab lists the other indexes", s.openIndex),
+		ui.Enter(words.If(s.Table == s.segments, "batches", "open"), "open the file"),
 		ui.Tab(words.If(s.Table == s.segments, "every file", "segments")),
 		ui.Key("c", "count and check", "count and check the batches, in the entire segment", s.count),
 		ui.Key("E", "epochs", "leader-epoch-checkpoint: as written, loaded and regenerated", func(ctl ui.Control) { ctl.Push(newEpochFile(s.directory)) }),
+	}
+}
+
+// selectedSegment returns the local segment under the cursor. Otherwise it says why there is none, and returns nil.
+func (s *segmentsScreen) selectedSegment(ctl ui.Control) *logdir.Segment {
+	file := s.selectedFile()
+	at := slices.IndexFunc(s.part.Segments, func(x *logdir.Segment) bool { return slices.Contains(filesOf(x), file) })
+	switch {
+	case at >= 0:
+		return s.part.Segments[at]
+	case file == nil && s.Row() >= 0:
+		ctl.Notify("only the remote tier has this segment")
+	default:
+		ctl.Notify("select a segment first")
+	}
+	return nil
+}
+
+func (s *segmentsScreen) openRecords(ctl ui.Control) {
+	switch x := s.selectedSegment(ctl); {
+	case x == nil:
+	case x.Log == nil:
+		ctl.Notify("this segment has no .log file")
+	case s.part.Collected != nil: // A bundle has no positions.
+		ctl.Open(batches.RecordsAt(s.logOf(x.Log), x.BaseOffset))
+	default:
+		ctl.Open(batches.RecordsRoute{Log: s.logOf(x.Log), Target: logseek.Position.At(0), Offset: -1})
+	}
+}
+
+func (s *segmentsScreen) openIndex(ctl ui.Control) {
+	switch x := s.selectedSegment(ctl); {
+	case x == nil:
+	case x.Index == nil:
+		ctl.Notify("this segment has no .index file")
+	default:
+		ctl.Push(s.open(x.Index, -1))
 	}
 }
 
@@ -138,17 +207,21 @@ func (s *segmentsScreen) count(ctl ui.Control) {
 		ctl.Notify("this row has no .log to count; select a segment")
 		return
 	}
+	x := s.list[row].seg
 	batches.CountFrames(s.logAt(row), ctl, func(c batches.FrameCount) {
-		f := &s.facts[row]
+		f := s.facts[x]
 		f.Batches, f.FirstMs, f.LastMs, f.known = c.Batches, c.First, c.Last, true
+		f.Contents = c.Contents
+		s.facts[x] = f
 		ctl.Run(s.Deliver(nil, ctl))
 	})
 }
 
-// Start reads the timestamps and counts of the segments in the background.
+// Start reads the ends of the segments in the background, first of those around the cursor.
 func (s *segmentsScreen) Start() ui.Task {
 	s.unread, s.firstUnread = 0, ""
-	return readFacts(s.list)
+	near := max(s.segments.Row()-nearRows, 0)
+	return readFacts(slices.Concat(s.list[near:], s.list[:near]))
 }
 
 func (s *segmentsScreen) selectedFile() *logdir.File {
@@ -164,7 +237,7 @@ func (s *segmentsScreen) selectedFile() *logdir.File {
 func (s *segmentsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	fresh, _ := v.([]segmentFacts)
 	for _, f := range fresh {
-		if s.facts[f.row] = f; f.problem != "" {
+		if s.facts[f.segment] = f; f.problem != "" {
 			s.unread, s.firstUnread = s.unread+1, cmp.Or(s.firstUnread, f.problem)
 		}
 	}
@@ -174,11 +247,13 @@ func (s *segmentsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 func (s *segmentsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch tab := in.SwitchesPane(); {
 	case tab && s.Table == s.segments:
-		s.Table = s.files
+		s.showFiles()
 	case tab:
 		s.Table = s.segments
-	case in == ui.Open && s.Row() >= 0:
+	case in == ui.Open && s.selectedFile() != nil:
 		ctl.Push(s.open(s.selectedFile(), -1))
+	case in == ui.Open:
+		s.selectedSegment(ctl)
 	}
 	return s.Table.Handle(in, ctl)
 }
@@ -191,8 +266,11 @@ func (s *segmentsScreen) logAt(row int) *batches.Log {
 	return s.logOf(s.list[row].seg.Log)
 }
 
+// aboutLines is the room for the description of the selected segment.
+const aboutLines = 2
+
 func (s *segmentsScreen) View(w, h int, st *ui.Theme) string {
-	if len(s.list) == 0 {
+	if len(s.list)+len(s.all) == 0 {
 		return st.Dim.Render("The directory is empty.")
 	}
 	var lines []string
@@ -203,7 +281,13 @@ func (s *segmentsScreen) View(w, h int, st *ui.Theme) string {
 		text := fmt.Sprintf("E not read: %s: ", words.Count(s.unread, "segment", "segments"))
 		lines = append(lines, st.Level(narrate.LevelUnread).Render(ui.CutPath(text, visible.Escape(s.firstUnread), w)))
 	}
-	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
+	if s.Table != s.segments || s.Row() < 0 || h < 12 {
+		return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
+	}
+	r := &s.list[s.Row()]
+	about := st.Headline(r.level.When(r.level.Fault()), r.describe(s.facts[r.seg]), w, aboutLines)
+	room := min(h-len(lines)-aboutLines-1, s.Len()+1)
+	return ui.Stack(append(lines, s.ViewTable(w, room, st), st.Rule(w)), about...)
 }
 
 func (s *segmentsScreen) headline() string {
@@ -239,7 +323,11 @@ func (s *segmentsScreen) Commands() []ui.Command {
 	if l == nil {
 		return nil
 	}
-	return batches.LogCommands(l, s.facts[max(s.segments.Row(), 0)].FirstMs, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
+	var nearMs int64
+	if row := s.segments.Row(); row >= 0 {
+		nearMs = s.facts[s.list[row].seg].FirstMs
+	}
+	return batches.LogCommands(l, nearMs, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
 		if t.Kind == logseek.Offset {
 			l = l.AtSegment(l.SegmentOf(t.N))
 		}

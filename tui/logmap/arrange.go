@@ -32,7 +32,7 @@ type placed struct {
 // arrange places the marks side by side in the order of the log. Where they are too many, it leaves out the less important.
 func arrange(marks []mark, columns int) (row []placed) {
 	var trial []placed
-	for _, kind := range []Kind{Damage, Loss, OpenTransaction, LogStart, Watermark, NewEpoch, Gap} {
+	for _, kind := range []Kind{Damage, Loss, Finding, Truncation, UncleanElection, OpenTransaction, LogStart, Watermark, Remote, NewEpoch, Fencing, Gap} {
 		for i := range marks {
 			if marks[i].kind != kind {
 				continue

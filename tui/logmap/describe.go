@@ -2,6 +2,7 @@ package logmap
 
 import (
 	"fmt"
+	"sort"
 	"strings"
 
 	"kafsck/format/kraft"
@@ -16,7 +17,7 @@ func (m *Map) describe(segments []*logdir.Segment, changes []kraft.Change) {
 	for e := range lists.Pointers(m.Events) {
 		switch {
 		case e.Kind == Damage && e.Segment >= 0 && e.Segment < len(segments):
-			e.Text += fmt.Sprintf(": %s, position %d (%s)", shortName(segments[e.Segment].Log.Name), e.Position, words.Bytes(e.length))
+			e.Text += fmt.Sprintf(": %s, position %d (%s)", ShortName(segments[e.Segment].Log.Name), e.Position, words.Bytes(e.length))
 		case e.Kind == NewEpoch:
 			e.Text += words.Prefixed("; ", describeElection(changes, previous, e.epoch))
 			previous = e.epoch
@@ -24,8 +25,8 @@ func (m *Map) describe(segments []*logdir.Segment, changes []kraft.Change) {
 	}
 }
 
-// shortName leaves out the zeros before a segment's offset: "…180.log".
-func shortName(file string) string {
+// ShortName leaves out the zeros before a segment's offset: "…180.log".
+func ShortName(file string) string {
 	rest := strings.TrimLeft(file, "0")
 	if strings.HasPrefix(rest, ".") && rest != file {
 		rest = "0" + rest
@@ -37,7 +38,9 @@ func shortName(file string) string {
 // "" if the metadata show neither.
 func describeElection(changes []kraft.Change, previous, epoch int32) string {
 	var leader, unclean *kraft.Change
-	for c := range lists.Pointers(changes) {
+	from := sort.Search(len(changes), func(i int) bool { return changes[i].LeaderEpoch >= min(previous+1, epoch) })
+	to := sort.Search(len(changes), func(i int) bool { return changes[i].LeaderEpoch > epoch })
+	for c := range lists.Pointers(changes[from:max(from, to)]) {
 		isElection := c.LeaderWritten && c.Leader >= 0 && !c.Uncertain
 		if !isElection || c.LeaderEpoch > epoch {
 			continue

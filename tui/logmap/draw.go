@@ -3,6 +3,8 @@ package logmap
 import (
 	"time"
 
+	"kafsck/internal/lists"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/tui/ui"
 	"kafsck/verdict/narrate"
@@ -17,14 +19,14 @@ const labelsFrom = 60
 // Picture is a map at one width.
 type Picture struct {
 	Lines []string
-	// Legend has a styled entry for each sign that the lines have.
-	Legend []string
+	// Legend has a styled entry for each sign that the lines have, apart from Extras. Those are not worth a line of the screen.
+	Legend, Extras []string
 }
 
 // Draw returns the map in w cells. cursor is nil in an empty list.
 func (m *Map) Draw(w int, cursor *Cursor, st *ui.Theme) Picture {
 	if m.extent.size() == 0 {
-		return Picture{Lines: []string{st.Dim.Render(ui.Cut(m.describeEmpty(), w))}}
+		return m.drawEmpty(w, st)
 	}
 	left, right := m.labels(w)
 	leftWidth := max(ui.Width(left[0]), ui.Width(left[1]))
@@ -40,15 +42,23 @@ func (m *Map) Draw(w int, cursor *Cursor, st *ui.Theme) Picture {
 		line := st.Dim.Render(ui.Fit(left[i], leftWidth)) + " " + ui.RenderRunes(cells)
 		lines = append(lines, line+words.Prefixed(" ", st.Dim.Render(right[i])))
 	}
-	return Picture{Lines: lines, Legend: t.legend()}
+	return Picture{Lines: lines, Legend: t.legend(false), Extras: t.legend(true)}
 }
 
-func (m *Map) describeEmpty() string {
-	text := "The log is empty at offset " + ui.Itoa(m.first().offset)
-	for _, e := range m.Events {
+// drawEmpty describes a log without bytes in one line, with its faults first.
+func (m *Map) drawEmpty(w int, st *ui.Theme) Picture {
+	events := lists.Filter(m.Events, func(e Event) bool { return e.Kind != Remote }) // The list names the remote part.
+	lists.SortStableBy(events, func(e Event) int { return -int(e.Level) })
+	text := "The " + words.When(len(events) < len(m.Events), "local ") + "log is empty at offset " + ui.Itoa(m.first().offset)
+	for _, e := range events {
 		text += "; " + e.Text
 	}
-	return text + "."
+	style := st.Dim
+	if len(events) > 0 && events[0].Level.Fault() {
+		style = st.Level(events[0].Level)
+		text = string(signOf(&events[0])) + " " + text
+	}
+	return Picture{Lines: []string{style.Render(ui.Cut(visible.Escape(text)+".", w))}}
 }
 
 // labels returns the texts beside the two lines.
@@ -104,7 +114,7 @@ func periodLabels(fromMs, toMs int64) (from, to string) {
 // volume returns the first line. The cursor lies there, so that it hides no event.
 func (t *track) volume(cursor *Cursor) []ui.StyledRune {
 	var cells []ui.StyledRune
-	for c, bar := range t.bars(len(t.cells)) {
+	for c, bar := range t.volumes {
 		style := t.theme.Field()
 		switch {
 		case t.levels[c] != narrate.LevelNone:

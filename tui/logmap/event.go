@@ -14,13 +14,18 @@ type Kind uint8
 
 // The kinds of event.
 const (
-	LogStart Kind = iota
+	Remote Kind = iota
+	LogStart
 	NewEpoch
 	Gap
 	Damage
 	Loss
+	Truncation
+	Finding // that no other event shows
 	OpenTransaction
 	Watermark
+	Fencing
+	UncleanElection
 )
 
 // Event is a notable place in a log.
@@ -34,10 +39,12 @@ type Event struct {
 	Position int64
 
 	end    int64 // the offset after a gap or a loss that this log holds, and else 0
+	until  int64 // the offset after damage or a loss, if that is known
 	length int64 // of damage, in bytes
 	epoch  int32
 	// isInRecords is set for damage that only the decoding of a batch shows.
 	isInRecords bool
+	isNoBatch   bool // of damaged bytes that do not count as written
 	isInDoubt   bool // of a log start that is not proved
 }
 
@@ -53,6 +60,8 @@ func gapEvent(from, to int64, level narrate.Level) Event {
 // damageEvent takes the bytes within a segment, and -1 for an offset that is not known. Map.describe adds the file.
 func damageEvent(what faultName, segment int, bytes, offsets span) Event {
 	e := Event{Kind: Damage, Level: what.level, Text: what.text, Offset: offsets.from, Segment: segment, Position: bytes.from, length: bytes.to - bytes.from}
+	e.until = offsets.to
+	e.isNoBatch = what.isNoBatch
 	switch {
 	case offsets.from >= 0 && offsets.to > offsets.from:
 		e.Text += " at " + words.Offsets(offsets.from, offsets.to)
@@ -101,6 +110,8 @@ type Cursor struct {
 	Offset int64
 	// Reached is the event that has led to this row, or nil.
 	Reached *Event
+	// IsFirst is set in the first row of the log.
+	IsFirst bool
 }
 
 // Step returns the index in m.Events of the next event after the cursor, or of the previous one if step is -1. It returns -1
@@ -127,8 +138,12 @@ func (m *Map) Step(from Cursor, step int) int {
 	return -1
 }
 
-// Fault is like Step, but passes over the events that are no faults, and those of the selected row.
+// Fault is like Step, but passes over the events that are no faults, and those of the selected row. From the first row it also
+// finds those at or before that row, because no other row leads forward to them.
 func (m *Map) Fault(from Cursor, step int) int {
+	if from.IsFirst && from.Reached == nil && step > 0 {
+		return slices.IndexFunc(m.Events, func(e Event) bool { return e.Level.Fault() })
+	}
 	for i := m.Step(from, step); i >= 0 && i < len(m.Events); i += step {
 		if m.Events[i].Level.Fault() && m.IsAhead(i, from, step) {
 			return i

@@ -7,6 +7,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/format/kraft"
+	"kafsck/incident/finding"
+	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/logdir"
@@ -29,6 +31,14 @@ type Evidence struct {
 	Limits    Limits
 	// Changes are those of the partition's leader, if the cluster's metadata are among the inputs.
 	Changes []kraft.Change
+	// Findings are those about this log.
+	Findings []*finding.Finding
+	Remote   RemotePart
+	// Truncations are those between the two copies of the log's broker. IsEarlier is set in the copy that has those records.
+	Truncations []model.Change
+	IsEarlier   bool
+	// Quorum has the QuorumEvents of a metadata log.
+	Quorum []Event
 }
 
 // LostRange is the offsets [From, To) that the leader lacks. To is -1 if the end is not known.
@@ -41,7 +51,7 @@ type LostRange struct {
 
 // events returns those that the checkpoints, the analysis and the losses show.
 func (e *Evidence) events() []Event {
-	return slices.Concat(e.epochs(), e.anomalies(), e.furtherGaps(), e.losses(), e.Limits.events())
+	return slices.Concat(e.epochs(), e.anomalies(), e.furtherGaps(), e.losses(), e.truncations(), e.Limits.events(), e.remote(), e.Quorum)
 }
 
 // epochs prefers the batches to the checkpoint.
@@ -107,7 +117,7 @@ func joined(losses []LostRange) (all []LostRange) {
 
 func (e *Evidence) losses() (events []Event) {
 	for _, l := range joined(e.Losses) {
-		event := Event{Kind: Loss, Level: narrate.LevelLoss, Offset: l.From, Text: "the leader lacks " + words.Offsets(l.From, l.To)}
+		event := Event{Kind: Loss, Level: narrate.LevelLoss, Offset: l.From, until: l.To, Text: "the leader lacks " + words.Offsets(l.From, l.To)}
 		switch {
 		case l.To < 0:
 			event.Text = fmt.Sprintf("the leader may lack records from offset %d on", l.From)

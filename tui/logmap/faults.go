@@ -8,28 +8,29 @@ import (
 
 // faultName says what is wrong with some bytes of a .log, and how serious that is.
 type faultName struct {
-	text  string
-	level narrate.Level
+	text      string
+	level     narrate.Level
+	isNoBatch bool
 }
 
-var goesBack = faultName{"offsets that go backwards", narrate.LevelDamage}
+var goesBack = faultName{text: "offsets that go backwards", level: narrate.LevelDamage}
 
 // faultNames has the anomalies that the map shows as damage. The end of a log is often torn or zero after a kill, so the
 // verdict decides whether that matters.
 var faultNames = map[anomaly.Kind]faultName{
-	anomaly.BadChecksum:      {"damaged batch", narrate.LevelDamage},
-	anomaly.JunkBytes:        {"junk", narrate.LevelDamage},
-	anomaly.ZeroHole:         {"zeros in place of batches", narrate.LevelDamage},
-	anomaly.ZeroTail:         {"zeros", narrate.LevelWarning},
-	anomaly.TornTail:         {"torn batch", narrate.LevelWarning},
-	anomaly.EmbeddedBatch:    {"embedded batch", narrate.LevelWarning},
-	anomaly.BaseOutOfLine:    {"batch with a wrong base offset", narrate.LevelDamage},
-	anomaly.EpochOutOfLine:   {"batch with a wrong leader epoch", narrate.LevelDamage},
+	anomaly.BadChecksum:      {text: "damaged batch", level: narrate.LevelDamage},
+	anomaly.JunkBytes:        {text: "junk", level: narrate.LevelDamage, isNoBatch: true},
+	anomaly.ZeroHole:         {text: "zeros in place of batches", level: narrate.LevelDamage, isNoBatch: true},
+	anomaly.ZeroTail:         {text: "zeros", level: narrate.LevelWarning, isNoBatch: true},
+	anomaly.TornTail:         {text: "torn batch", level: narrate.LevelWarning, isNoBatch: true},
+	anomaly.EmbeddedBatch:    {text: "embedded batch", level: narrate.LevelWarning, isNoBatch: true},
+	anomaly.BaseOutOfLine:    {text: "batch with a wrong base offset", level: narrate.LevelDamage},
+	anomaly.EpochOutOfLine:   {text: "batch with a wrong leader epoch", level: narrate.LevelDamage},
 	anomaly.Backwards:        goesBack,
-	anomaly.BelowSegment:     {"batch below its segment's offset", narrate.LevelDamage},
-	anomaly.HeaderImpossible: {"batch with an impossible header", narrate.LevelDamage},
-	anomaly.RecordInvalid:    {"batch with invalid records", narrate.LevelDamage},
-	anomaly.CodecUnknown:     {"batch with an unknown codec", narrate.LevelDamage},
+	anomaly.BelowSegment:     {text: "batch below its segment's offset", level: narrate.LevelDamage},
+	anomaly.HeaderImpossible: {text: "batch with an impossible header", level: narrate.LevelDamage},
+	anomaly.RecordInvalid:    {text: "batch with invalid records", level: narrate.LevelDamage},
+	anomaly.CodecUnknown:     {text: "batch with an unknown codec", level: narrate.LevelDamage},
 }
 
 // kindOfFault classifies a frame that is no intact batch.

@@ -19,6 +19,7 @@ type Map struct {
 	axis       axis
 	firstEpoch int32 // -1 if it is not known
 	unchecked  spans
+	drawn      *track // the last one, because a map can have thousands of events
 }
 
 // New joins a survey with the other evidence. It reads no file.
@@ -38,6 +39,7 @@ func New(s *Survey, e Evidence) *Map {
 	}
 	m.unchecked = checked.rest(s.extent.size())
 	m.addEvents(append(e.events(), found.events...), hasEnd, e.Dir.NamedFiles)
+	m.addFindings(e.Findings)
 	m.describe(s.segments, e.Changes)
 	return m
 }
@@ -82,6 +84,8 @@ func (m *Map) addEvents(events []Event, hasEnd, isPart bool) {
 			m.firstEpoch = max(m.firstEpoch, e.epoch)
 			continue
 		case e.Kind == NewEpoch && isBeyond, e.Kind == LogStart && isAtStart:
+			continue
+		case (e.Kind == Fencing || e.Kind == UncleanElection) && (isOutside || e.Offset == m.last().offset):
 			continue
 		case e.Kind == Damage && isOutside:
 			e.Offset = m.offsetAt(m.extent.byteOf(e.Segment, e.Position))

@@ -215,6 +215,19 @@ func TestPictures(t *testing.T) {
 			want:   `─{49}! all checked$`,
 			events: []string{"torn batch after offset 99: …0.log, position 6800 (67 B)"},
 		},
+		"zeros that begin inside a batch are no writes": {
+			log: testLog{batches: 150, spoil: func(i int, b []byte) []byte {
+				if i >= 100 {
+					clear(b[min(max(101-i, 0)*64, len(b)):])
+				}
+				return b
+			}},
+			isAnalysed: true,
+			want:       ` [▃-█]{50} `,
+			events:     []string{"damaged batch at offset 100: …0.log, position 6800 (68 B)", "zeros: …0.log, position 6868 (3.3 KiB)"},
+		},
+		"segments":          {log: testLog{batches: 101, rollEvery: 40}, want: `time +─{20}┬─{19}┬─{9} `},
+		"too many segments": {log: testLog{batches: 101, rollEvery: 2}, want: `time +─{50} `},
 		"timestamps out of order": {
 			log:  testLog{batches: 2000, valueBytes: 500, change: from(1000, func(b *logtest.Batch) { b.Records[0].Timestamp -= 500 * 1000 })},
 			want: `^by offset 0 +[▇█]{50} 1999\ntimes unordered `,

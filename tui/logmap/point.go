@@ -111,6 +111,18 @@ func (list spans) with(s span) spans {
 	return slices.Replace(list, first, end, s)
 }
 
+// within returns how much of s the spans cover.
+func (list spans) within(s span) (n int64) {
+	first := sort.Search(len(list), func(i int) bool { return list[i].to > s.from })
+	for _, x := range list[first:] {
+		if x.from >= s.to {
+			break
+		}
+		n += min(x.to, s.to) - max(x.from, s.from)
+	}
+	return n
+}
+
 // rest returns the bytes below size that are in no span.
 func (list spans) rest(size int64) (rest spans) {
 	var from int64

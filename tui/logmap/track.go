@@ -16,9 +16,13 @@ type track struct {
 	levels []narrate.Level // of the loss or damage in each column
 
 	isUnchecked []bool
+	volumes     []rune // the bars of the first line
 }
 
 func (m *Map) track(columns int, st *ui.Theme) *track {
+	if m.drawn != nil && len(m.drawn.cells) == columns && m.drawn.theme == st {
+		return m.drawn
+	}
 	t := &track{Map: m, theme: st, levels: make([]narrate.Level, columns)}
 	t.cells = slices.Repeat([]ui.StyledRune{{Char: signChecked, Style: st.Text}}, columns)
 	for _, s := range m.unchecked {
@@ -27,19 +31,39 @@ func (m *Map) track(columns int, st *ui.Theme) *track {
 	for _, cell := range t.cells {
 		t.isUnchecked = append(t.isUnchecked, cell.Char == signUnchecked)
 	}
-	for _, kind := range []Kind{Gap, OpenTransaction, Watermark, LogStart, Loss, Damage} { // A later range covers an earlier one.
+	for _, kind := range []Kind{Gap, OpenTransaction, Watermark, LogStart, Truncation, Loss, Damage} { // A later range covers an earlier one.
 		for e := range lists.Pointers(m.Events) {
 			if e.Kind == kind {
 				t.fillRange(e)
 			}
 		}
 	}
+	isMark := make([]bool, columns)
 	for _, p := range arrange(t.marks(), columns) {
 		for i, char := range p.text {
 			t.cells[p.at+i] = ui.StyledRune{Char: char, Style: p.style}
+			isMark[p.at+i] = true
 		}
 	}
+	t.markSegments(isMark)
+	t.volumes = t.bars(columns)
+	m.drawn = t
 	return t
+}
+
+// markSegments draws where segments begin, unless they are too many. A boundary hides no mark, and no range of one column.
+func (t *track) markSegments(isMark []bool) {
+	starts := t.extent[1 : len(t.extent)-1]
+	if len(starts) > len(t.cells)/2 {
+		return
+	}
+	for _, start := range starts {
+		c := columnOf(t.shareOf(start, byteOf), len(t.cells))
+		continuesRange := c > 0 && t.cells[c-1].Char == t.cells[c].Char
+		if !isMark[c] && (t.cells[c].Char == signChecked || continuesRange) {
+			t.cells[c].Char = signSegment
+		}
+	}
 }
 
 // columnsOf returns the first and the last column of a range of bytes or offsets.
@@ -75,7 +99,7 @@ func (t *track) fillRange(e *Event) {
 func (t *track) rangeOf(e *Event) (span, func(point) int64) {
 	switch e.Kind {
 	case Damage:
-		return span{t.extent.byteOf(e.Segment, e.Position), t.extent.byteOf(e.Segment, e.Position+e.length)}, byteOf
+		return t.bytesOf(e), byteOf
 	case OpenTransaction, Watermark:
 		return span{e.Offset, t.last().offset}, offsetOf
 	}
@@ -84,11 +108,16 @@ func (t *track) rangeOf(e *Event) (span, func(point) int64) {
 
 // marks returns the signs of the events in the order of the log. Neighbours of one kind share a mark.
 func (t *track) marks() (marks []mark) {
+	events := t.Events
+	if len(events) > 0 && events[0].Kind == Remote { // It lies before the first epoch of the segments.
+		marks = append(marks, mark{kind: Remote, text: []rune{signRemote}, style: t.theme.Strong})
+		events = events[1:]
+	}
 	if t.firstEpoch >= 0 {
 		marks = append(marks, mark{kind: NewEpoch, text: epochLabel(signFirstEpoch, t.firstEpoch), style: t.theme.Key})
 	}
 	latest := map[Kind]int{} // the index of the last mark of each kind
-	for e := range lists.Pointers(t.Events) {
+	for e := range lists.Pointers(events) {
 		m := mark{kind: e.Kind, level: e.Level, text: []rune{signOf(e)}, style: t.styleOf(e)}
 		m.column, m.lastColumn = t.columnsOf(t.rangeOf(e))
 		if e.Kind == NewEpoch {
@@ -114,7 +143,7 @@ func (t *track) styleOf(e *Event) ui.Style {
 	switch e.Kind {
 	case NewEpoch:
 		return t.theme.Key
-	case Watermark, LogStart:
+	case Watermark, LogStart, Remote, Fencing:
 		return t.theme.Strong
 	}
 	return t.theme.Level(e.Level)

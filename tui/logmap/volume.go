@@ -1,6 +1,10 @@
 package logmap
 
-import "slices"
+import (
+	"slices"
+
+	"kafsck/internal/lists"
+)
 
 // blindShare is the share of a log from which the bytes between two points are too many to be spread evenly.
 const blindShare = 16
@@ -14,12 +18,28 @@ func columnOf(share float64, columns int) int {
 	return max(min(int(share*float64(columns)), columns-1), 0)
 }
 
-// bars returns the bytes in each column as a bar. Only a column without any is blank.
+// notBatches returns the bytes that are known to be zeros, junk or the like.
+func (m *Map) notBatches() (bytes spans) {
+	for e := range lists.Pointers(m.Events) {
+		if e.isNoBatch {
+			bytes = bytes.with(m.bytesOf(e))
+		}
+	}
+	return bytes
+}
+
+// bytesOf returns where damage lies.
+func (m *Map) bytesOf(e *Event) span {
+	return span{m.extent.byteOf(e.Segment, e.Position), m.extent.byteOf(e.Segment, e.Position+e.length)}
+}
+
+// bars returns the bytes of the batches in each column as a bar. Only a column without any is blank.
 func (m *Map) bars(columns int) []rune {
 	bytes := make([]float64, columns)
 	isBlind := make([]bool, columns)
+	notBatches := m.notBatches()
 	for i := 1; i < len(m.points); i++ {
-		size := m.points[i].byte - m.points[i-1].byte
+		size := m.points[i].byte - m.points[i-1].byte - notBatches.within(span{m.points[i-1].byte, m.points[i].byte})
 		from := m.axis.share(i - 1)
 		to := m.axis.share(i)
 		first := columnOf(from, columns)

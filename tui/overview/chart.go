@@ -14,7 +14,7 @@ import (
 )
 
 // legendText wraps only between its entries. A sign that the map of a log has too means the same there.
-var legendText = strings.ReplaceAll("×_lost_records  D_damage  ═_differs  ┄_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
+var legendText = strings.ReplaceAll("×_lost_records  D_damage  ═_differs  ┄_gap  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
 
 func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
 	lines := s.Headed(s.Headline()).Head(w, h, st)
@@ -56,7 +56,8 @@ func (s *partitionScreen) viewChart(w, h int, st *ui.Theme) []string {
 	out := []string{st.Header.Render(ui.Fit(indent+s.chart.axis(ticks), w))}
 	// The description of the cursor position and the legend get the lines left over by the bars.
 	spare := h - len(out) - 2*len(s.lanes)
-	legend := ui.WrapTo(legendText, w, 2)
+	hasTruncations := len(state.TruncatedKeys(s.Result, nil)) > 0
+	legend := ui.WrapTo(words.When(hasTruncations, "t\u00a0truncated  ")+legendText, w, 2)
 	if h < 8 {
 		legend = nil
 	}

@@ -9,14 +9,15 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/model"
 	"kafsck/internal/words"
+	"kafsck/tui/logmap"
 	"kafsck/tui/state"
 	"kafsck/verdict"
 	"kafsck/verdict/narrate"
 )
 
 // lanesOf returns one bar for each copy of a partition.
-func lanesOf(p *model.Partition) []lane {
-	lanes, class := make([]lane, len(p.Copies)), new(verdict.Case).Add(p).Class
+func lanesOf(p *model.Partition, class verdict.Class) []lane {
+	lanes := make([]lane, len(p.Copies))
 	for i, c := range p.Copies {
 		l := &lanes[i]
 		l.label, l.status = state.CopyLabel(p, c), state.StatusOf(p, class, c)
@@ -43,14 +44,27 @@ func lanesOf(p *model.Partition) []lane {
 		if g.HighWatermark != nil {
 			m := barMark{*g.HighWatermark, '^', narrate.LevelNote, fmt.Sprintf("high watermark %d", *g.HighWatermark)}
 			if m.at > l.to {
-				m.level, m.text = narrate.LevelDamage, m.text+fmt.Sprintf(", beyond the log end %d", l.to)
+				m.level = max(m.level, narrate.LevelDamage.When(c.End == model.EndFinal))
+				m.text += fmt.Sprintf(", beyond the log end %d", l.to)
 			}
 			l.marks = append(l.marks, m)
 		}
+		l.markTruncations(p, c)
 	}
 	markDivergences(p, lanes)
 	markLosses(p, lanes)
 	return lanes
+}
+
+// markTruncations marks where a broker has truncated its log, and those records in its copy from before.
+func (l *lane) markTruncations(p *model.Partition, c *model.Copy) {
+	for _, x := range state.Truncations(p, c) {
+		level, text := logmap.DescribeTruncation(x)
+		l.marks = append(l.marks, barMark{x.From, logmap.SignTruncated, level, text})
+		if c.IsEarlier {
+			l.spans = append(l.spans, laneSpan{x.From, x.To, logmap.SignTruncated, level})
+		}
+	}
 }
 
 // replicaSentence says in one line what a copy has of the lost records, or else which offsets it has.
@@ -85,7 +99,8 @@ func replicaSentence(p *model.Partition, c *model.Copy, status *state.Status) st
 func markDivergences(p *model.Partition, lanes []lane) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
-		if d.Kind == diff.Compaction || d.CopiedLater {
+		isTruncation := d.B.IsEarlier && slices.ContainsFunc(state.Truncations(p, d.B), func(x model.Change) bool { return x.From < d.To && d.From < x.To })
+		if d.Kind == diff.Compaction || d.CopiedLater || (isTruncation && d.A.Broker == d.B.Broker) {
 			continue
 		}
 		fork := d.Kind == diff.EpochFork || d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict
@@ -102,7 +117,6 @@ func markDivergences(p *model.Partition, lanes []lane) {
 			x := laneSpan{d.Sides[side].From, d.Sides[side].To, fillDiffer, narrate.LevelWarning}
 			switch {
 			case d.B.IsEarlier && p.Changed.HasDropped(d.From, d.To):
-				m.sign = '≠'
 				m.text = "dropped between before and after: " + words.Offsets(d.From, d.To)
 			case fork:
 				m.sign = '≠'

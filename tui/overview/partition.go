@@ -56,7 +56,7 @@ func (s *partitionScreen) Bindings() []ui.Binding {
 	zoom := func(in bool) func(ui.Control) {
 		return func(ui.Control) { s.chart = s.chart.zoom(s.cursor, in, s.whole) }
 	}
-	return slices.Concat(first, s.Links(s.copy(), state.ToDiff, state.ToLoss), []ui.Binding{state.FindKeyBinding}, s.SaveLost(), search, []ui.Binding{
+	return slices.Concat(first, state.TruncatedKeys(s.Result, s.copy()), s.Links(s.copy(), state.ToDiff, state.ToLoss), []ui.Binding{state.FindKeyBinding}, s.SaveLost(), search, []ui.Binding{
 		ui.Key("b", "batch", "the batch at the cursor, with its fields and bytes", s.atCursor(s.OpenBatch)),
 		ui.Key("c", "segments", "segments of this replica", segments),
 	}, s.Links(s.copy(), state.ToLeader, state.ToStart, state.ToHistory, state.ToTxns, state.ToFindings), []ui.Binding{
@@ -74,7 +74,7 @@ func (s *partitionScreen) Waiting() string {
 
 // show builds the chart and the table from the analysed partition.
 func (s *partitionScreen) show(p *model.Partition) ui.Task {
-	s.lanes = lanesOf(p)
+	s.lanes = lanesOf(p, s.Session.ClassOf(s.Index, p))
 	s.whole = scale{low: 0, high: 1}
 	first := true
 	for i := range s.lanes {

@@ -8,6 +8,7 @@ import (
 	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
 	"kafsck/tui/logmap"
+	"kafsck/tui/state"
 	"kafsck/tui/ui"
 	"kafsck/verdict/narrate"
 )
@@ -38,15 +39,16 @@ func (s *listScreen) cursor() *logmap.Cursor {
 	if s.event.isJumping || r.id() == s.event.row {
 		c.Reached = s.event.Event
 	}
+	c.IsFirst = s.Cursor == 0 && s.window.AtStart
 	return &c
 }
 
 func (s *listScreen) eventKeys() []ui.Binding {
 	const help = "to the map's next event: a leader epoch, a gap, a fault or a limit for consumers"
-	return []ui.Binding{
+	return ui.Pair(
 		ui.Key(")", "next event", help, func(ctl ui.Control) { s.toEvent(1, ctl) }),
-		ui.Key("(", "previous event", "to the map's previous event", func(ctl ui.Control) { s.toEvent(-1, ctl) }),
-	}
+		ui.Key("(", "", "to the map's previous event", func(ctl ui.Control) { s.toEvent(-1, ctl) }),
+	)
 }
 
 func (s *listScreen) toEvent(step int, ctl ui.Control) {
@@ -88,6 +90,25 @@ func (s *listScreen) goToEvent(log *source, index int, ctl ui.Control) {
 		ctl.Push(entire)
 	}
 	ctl.Notify("%s", reached.notice)
+}
+
+// nameFaultOfEmptyLog answers n in a list that has no row to go to.
+func (s *listScreen) nameFaultOfEmptyLog(ctl ui.Control) {
+	if log := s.mapped(); log != nil {
+		m := log.logMap()
+		if at := m.Fault(logmap.Cursor{IsFirst: true}, 1); at >= 0 {
+			ctl.Warn("%s", m.Events[at].Text)
+		}
+	}
+}
+
+// truncatedKeys lead to the records that the broker of the mapped log has truncated between its two copies.
+func (s *listScreen) truncatedKeys() []ui.Binding {
+	log := s.mapped()
+	if log == nil || log.shape.analysis == nil {
+		return nil
+	}
+	return state.TruncatedKeys(log.shape.analysis, state.CopyNamed(log.shape.analysis, log.id()))
 }
 
 // landOnEvent reports whether the rows that have just arrived are those of an event.

@@ -3,53 +3,92 @@ package recordlist
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"kafsck/internal/lazy"
+	"kafsck/internal/lists"
 	"kafsck/internal/parse"
 	"kafsck/internal/visible"
+	"kafsck/records/query"
 	"kafsck/tui/ui"
 )
 
-// comparison matches the beginning of "column == value". Its groups are the column and the operator.
-var comparison = lazy.Regexp(`(?i)(?:^|\s+|&&)(?:&&)?\s*(partition|offset|epoch|time|key|brokers|transaction|size|value)\s*(==|!=|<=|>=|=|<|>)`)
+// comparison matches the beginning of "name == value". Its groups are the name, which may go on into a field, and the operator.
+var comparison = lazy.Regexp(`(?:^|\s+|&&)(?:&&)?\s*([A-Za-z]\w*(?:\.\w+|\[[^\]]*\])*)\s*(==|!=|<=|>=|=|<|>)`)
 
-// filterQuery reads what is typed after "/". Comparisons of columns become a condition of --where, so that they work as in the
-// other lists and have a command. Anything else is a [TextQuery]. nearMs is the time of the selected record, or negative.
+// leadingName matches a name that an operator may follow, at the beginning of a condition.
+var leadingName = lazy.Regexp(`^[!( ]*([A-Za-z]\w*)\W+\S`)
+
+var columnNames = []string{"partition", "offset", "epoch", "time", "key", "brokers", "transaction", "size", "value"}
+
+func isColumn(name string) bool { return slices.Contains(columnNames, strings.ToLower(name)) }
+
+// isField reports whether a condition can use a name.
+func isField(name string) bool {
+	_, err := query.Compile(name+" == nil", recordKinds)
+	problem, isProblem := errors.AsType[*query.Error](err)
+	return !isProblem || problem.Names == nil
+}
+
+// filterQuery reads what is typed after "/". Comparisons of columns or fields become a condition of --where, so that they work as
+// in the other lists and have a command. Anything else is a [TextQuery]. nearMs is the time of the selected record, or negative.
 func filterQuery(text string, nearMs int64) (Query, error) {
 	starts := comparisonsIn(text)
-	if len(starts) == 0 || starts[0][0] > 0 {
+	isComparison := len(starts) > 0 && starts[0][0] == 0
+	var q Query
+	err := errNoComparison
+	if isComparison {
+		q, err = joinComparisons(text, starts, nearMs)
+	}
+	if name := leadingName().FindStringSubmatch(text); err != nil && name != nil && isField(name[1]) {
+		if whole, problem := WhereQuery(text); problem == nil {
+			q, err = whole, nil
+		}
+	}
+	if err == errNoComparison {
 		return TextQuery(text)
 	}
+	q.isOfColumns = true
+	return q, err
+}
+
+var errNoComparison = errors.New("this is a text")
+
+func joinComparisons(text string, starts [][]int, nearMs int64) (Query, error) {
 	var conditions []string
 	for i, m := range starts {
 		end := len(text)
 		if i+1 < len(starts) {
 			end = starts[i+1][0]
 		}
-		column := strings.ToLower(text[m[2]:m[3]])
+		name := text[m[2]:m[3]]
+		if isColumn(name) {
+			name = strings.ToLower(name)
+		}
 		operator := text[m[4]:m[5]]
-		condition, err := conditionOn(column, operator, strings.TrimSpace(text[m[1]:end]), nearMs)
+		condition, err := conditionOn(name, operator, strings.TrimSpace(text[m[1]:end]), nearMs)
 		switch {
 		case err != nil && operator == "=": // as in size=large, which a value may well contain
-			return TextQuery(text)
+			return Query{}, errNoComparison
 		case err != nil:
-			return Query{}, fmt.Errorf("%s: %w", column, err)
+			return Query{}, fmt.Errorf("%s: %w", name, err)
 		}
 		conditions = append(conditions, condition)
 	}
-	q, err := WhereQuery(strings.Join(conditions, " && "))
-	q.isOfColumns = true
-	return q, err
+	return WhereQuery(strings.Join(conditions, " && "))
 }
 
 var quotedText = lazy.Regexp(`"(\\.|[^"\\])*"|'[^']*'`)
 
-// comparisonsIn finds the comparisons outside of quotes.
+// comparisonsIn finds the comparisons outside of quotes. A field needs "==", because values often have a text such as type=order.
 func comparisonsIn(text string) [][]int {
 	masked := quotedText().ReplaceAllStringFunc(text, func(quoted string) string { return strings.Repeat("_", len(quoted)) })
-	return comparison().FindAllStringSubmatchIndex(masked, -1)
+	return lists.Filter(comparison().FindAllStringSubmatchIndex(masked, -1), func(m []int) bool {
+		name := text[m[2]:m[3]]
+		return isColumn(name) || (text[m[4]:m[5]] != "=" && isField(name))
+	})
 }
 
 func conditionOn(column, operator, value string, nearMs int64) (string, error) {
@@ -82,6 +121,10 @@ func conditionOn(column, operator, value string, nearMs int64) (string, error) {
 		return transactionCondition(operator, strings.ToLower(plain))
 	case "partition":
 		return "partition " + operator + " " + visible.Quote(plain), nil
+	}
+	asTyped := column + " " + operator + " " + value
+	if _, err := WhereQuery(asTyped); err == nil && !isColumn(column) {
+		return asTyped, nil
 	}
 	return column + " " + operator + " " + literalOf(value), nil
 }

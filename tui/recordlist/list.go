@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/words"
 	"kafsck/logdir/logseek"
 	"kafsck/tui/batches"
+	"kafsck/tui/files"
 	"kafsck/tui/logmap"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
@@ -34,6 +35,7 @@ type listScreen struct {
 	window ui.Window[*row]
 	opened bool
 	event  reachedEvent
+	trail  trail
 	// narrowed is what z switches: see source.hides.
 	narrowed    bool
 	typedOffset bool // the user has asked for the offset of the pending jump
@@ -89,7 +91,9 @@ func lostSources(partitions []*partition) func() (sources, error) {
 		}
 		for i, s := range list {
 			s.index = i
-			s.survey = logmap.NewSurvey(s.log.Segments)
+			if s.survey == nil {
+				s.survey = logmap.NewSurvey(s.log.Segments)
+			}
 		}
 		return list, err
 	}
@@ -112,9 +116,36 @@ func (s *listScreen) Bindings() []ui.Binding {
 			s.explore(ctl)
 		}
 	}
-	batchKeys := []ui.Binding{ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false))}
-	shapeKeys := append(s.eventKeys(), s.largestKey())
-	return slices.Concat(state.SummaryKeys(s.scope.Topic), s.recordKeys(s.area()), shapeKeys, batchKeys, s.partitionKeys(), []ui.Binding{s.enterKey()})
+	batchKeys := ui.Pair(ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "", "to the previous batch", toBatch(false)))
+	// The status line has room only for the first keys.
+	first := slices.Concat(state.SummaryKeys(s.scope.Topic), s.truncatedKeys())
+	keys := slices.Concat(s.recordKeys(s.area()), s.sameKeyKeys(), s.eventKeys(), []ui.Binding{s.largestKey()}, batchKeys, s.partitionKeys())
+	keys = slices.Insert(keys, 1, ui.Key("c", "segments", "the segments of this log, at the current one", s.openSegments))
+	if slices.Contains(s.ColumnNames(), "transaction") {
+		keys = slices.Insert(keys, 2, s.markerKey())
+	} else {
+		keys = append(keys, s.markerKey())
+	}
+	return slices.Concat(first, keys, []ui.Binding{s.enterKey()})
+}
+
+func (s *listScreen) openSegments(ctl ui.Control) {
+	if segments := s.Segments(); segments != nil {
+		ctl.Push(segments)
+	}
+}
+
+// Segments returns the list of the segments at the one that has the selected row, or nil if no log is shown.
+func (s *listScreen) Segments() ui.Screen {
+	source := s.mapped()
+	if source == nil {
+		return nil
+	}
+	log := source.log
+	if r := s.selected(); r != nil {
+		log = log.AtSegment(r.at.segment)
+	}
+	return files.OpenSegmentsAt(s.session, source.shape.analysis, log)
 }
 
 func (s *listScreen) Start() ui.Task {
@@ -186,6 +217,8 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	case analysedLog:
 		v.log.shape.take(v.partition)
 		return nil
+	case followed:
+		s.arrive(v, ctl)
 	case error:
 		s.loading, s.unread = false, v
 	default:
@@ -329,7 +362,7 @@ func (s *listScreen) nearestRecord() batch.Record {
 // ClearSearch makes n and N go to faults again, and reports whether that is a change. A list that was opened from the
 // results keeps its search, so that Escape returns to them at once.
 func (s *listScreen) ClearSearch() bool {
-	if s.lastSearch == nil || s.fromResults {
+	if s.lastSearch == nil || s.fromResults || s.Running() {
 		return false
 	}
 	s.lastSearch = nil
@@ -361,6 +394,7 @@ func (s *listScreen) toFault(step int, ctl ui.Control) ui.Task {
 		return s.rows[i].lost && i > 0 && (!s.rows[i-1].lost || s.rows[i-1].source != s.rows[i].source)
 	}
 	if here == nil {
+		s.nameFaultOfEmptyLog(ctl)
 		return nil
 	}
 	isFault := func(i int) bool { return s.rows[i].level.Fault() || startsLoss(i) }
@@ -483,7 +517,10 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 		s.Height = h / 2
 		return ui.Stack(head, st.Loading(s.unread, "Reading", w))
 	}
-	empty := words.If(s.lost, "No copy among the inputs has these records.", "This log has no records.")
+	empty := "No copy among the inputs has these records."
+	if !s.lost {
+		empty = s.sources[0].evidence().Remote.DescribeEmpty()
+	}
 	if s.narrowed && !s.lost {
 		empty = words.If(s.isMetadata(), "This log has no record but NO_OP.", "No record of this log has a fault.") + " Press z to show all."
 	}

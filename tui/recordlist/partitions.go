@@ -16,10 +16,10 @@ func (s *listScreen) partitionKeys() []ui.Binding {
 		return nil
 	}
 	at := slices.Index(s.siblings, s.scope.Partition)
-	return []ui.Binding{
+	return ui.Pair(
 		ui.Key("}", "next partition", "to the next partition", func(ctl ui.Control) { s.toSibling(at, 1, ctl) }),
-		ui.Key("{", "previous partition", "to the previous partition", func(ctl ui.Control) { s.toSibling(at, -1, ctl) }),
-	}
+		ui.Key("{", "", "to the previous partition", func(ctl ui.Control) { s.toSibling(at, -1, ctl) }),
+	)
 }
 
 // partitionText says that the list has only one of the topic's partitions, or returns "".

@@ -3,10 +3,11 @@ package recordlist
 import (
 	"kafsck/internal/words"
 	"kafsck/logdir/logseek"
+	"kafsck/tui/logmap"
 	"kafsck/tui/ui"
 )
 
-// Position says what n and z do at present, and where the cursor is. It counts the rows only if all of them are in memory.
+// Position names the current segment, and says what n and z do at present, and where the cursor is. It counts the rows only if all of them are in memory.
 func (s *listScreen) Position() string {
 	text := s.preview.position() + ui.CountMarks(len(s.marked)) + words.If(s.lastSearch != nil, "n next match  ", "")
 	if s.narrowed {
@@ -15,6 +16,8 @@ func (s *listScreen) Position() string {
 	if s.selected() == nil {
 		return text
 	}
+	r := s.selected()
+	text = logmap.ShortName(r.source.log.Segments[r.at.segment].Log.Name) + "  " + text
 	if s.window.AtStart && s.window.AtEnd {
 		text += words.Comma(s.Cursor+1) + "/" + words.Comma(len(s.rows)) + " "
 	}

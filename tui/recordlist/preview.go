@@ -166,7 +166,9 @@ func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
 	}
 	switch facts := r.facts(); {
 	case r.lost:
-		say(narrate.LevelLoss, "The leader lacks this record.")
+		say(narrate.LevelLoss, "The leader lacks this record."+words.When(r.isTruncated(), " This broker has truncated it since."))
+	case r.isTruncated():
+		say(narrate.LevelWarning, "This broker has truncated this record since.")
 	case facts.compacted:
 		lines = append(lines, st.Dim.Render(ui.Cut("On the leader, this record was removed by compaction.", w)))
 	case facts.NotOnLeader: // It may never have been committed, and the verdict has no such loss so far.

@@ -28,7 +28,7 @@ type Query struct {
 	after     *row             // unless it is nil, only the records after it match
 	// largest keeps only the largest matches. If nothing else is set, all records match.
 	largest bool
-	// isOfColumns means that the condition was typed as comparisons of columns.
+	// isOfColumns means that the condition was typed as comparisons of columns or fields.
 	isOfColumns bool
 }
 
@@ -63,12 +63,14 @@ func KeyQuery(text string) (Query, error) {
 
 func exactKey(key []byte) Query { return Query{text: record.Cell(key), keys: [][]byte{key}} }
 
+var recordKinds = []*query.Kind{query.Record, query.LegacyRecord}
+
 // WhereQuery finds the records that match a condition in the language of --where.
 func WhereQuery(expression string) (Query, error) {
 	if expression = strings.TrimSpace(expression); expression == "" {
 		return Query{}, errEmptyQuery
 	}
-	c, err := query.Compile(expression, []*query.Kind{query.Record, query.LegacyRecord})
+	c, err := query.Compile(expression, recordKinds)
 	if err != nil {
 		return Query{}, ui.WhereProblem(err)
 	}

@@ -90,7 +90,7 @@ func (r *row) json(complete *record.Record) any {
 // brokersOf returns the brokers of some logs, each once.
 func brokersOf(logs []*source) (brokers []string) {
 	for _, s := range logs {
-		brokers = lists.AppendNew(brokers, s.broker)
+		brokers = lists.AppendNew(brokers, s.holder())
 	}
 	return brokers
 }

@@ -204,7 +204,7 @@ func newestOnEachReplica(hits []*row, copies sources) string {
 		if brokers[newest] == nil {
 			order = append(order, newest)
 		}
-		brokers[newest] = append(brokers[newest], c.broker)
+		brokers[newest] = append(brokers[newest], c.holder())
 	}
 	var parts []string
 	for _, r := range order {

@@ -59,8 +59,8 @@ func SearchKey(w *state.Session, scope state.Scope) ui.Binding {
 
 // searchKey takes from nearMs the day of a time without a date.
 func searchKey(where string, nearMs func() int64, open func(Query) ui.Screen) ui.Binding {
-	return ui.Key("/", "search", "search keys/values/headers, for a text, a regular expression, column == value or =condition", func(ctl ui.Control) {
-		ctl.Ask(ui.Question{Prompt: "search " + where + ": ", Hint: "text, regular expression, column == value or =condition", History: ui.Searches, Answer: func(text string) error {
+	return ui.Key("/", "search", "search keys/values/headers, for a text, a regular expression, column == value or a condition", func(ctl ui.Control) {
+		ctl.Ask(ui.Question{Prompt: "search " + where + ": ", Hint: "text, regular expression, or a condition such as epoch == 2", History: ui.Searches, Answer: func(text string) error {
 			q, err := filterQuery(text, nearMs())
 			if err == nil {
 				ctl.Push(open(q))

@@ -11,7 +11,6 @@ import (
 	"kafsck/internal/parse"
 	"kafsck/internal/visible"
 	"kafsck/logdir"
-	"kafsck/replica/visibility"
 	"kafsck/tui/logmap"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
@@ -24,19 +23,25 @@ const mapFrom = 12
 type shape struct {
 	exploring, explored bool
 	isAnalysing         bool
-	analysis            *model.Partition  // the most complete one so far, or nil
-	around              *logdir.Partition // the directory of named segments, or nil
+	analysis            *model.Partition // the most complete one so far, or nil
+	surroundings
 
 	evidence *logmap.Evidence // nil if it is out of date
 	current  *logmap.Map
 	revision int // of the survey, when current was made
 }
 
+// surroundings are what the inputs say about a log without an analysis.
+type surroundings struct {
+	around   *logdir.Partition // the directory of named segments, or nil
+	metadata metadataEvidence
+}
+
 // explored and analysedLog are the results of the tasks that survey and analyse a log.
 type (
 	explored struct {
-		log    *source
-		around *logdir.Partition
+		log *source
+		surroundings
 	}
 	analysedLog struct {
 		log       *source
@@ -69,12 +74,15 @@ func (s *listScreen) explore(ctl ui.Control) {
 	inputs := s.session.Source
 	ctl.Run(func(ctx context.Context) any {
 		ui.InBackground(ctx)
-		var around *logdir.Partition
+		var found surroundings
 		if dir := log.log.Dir(); dir.NamedFiles && inputs != nil && inputs.DirectoryOf != nil {
-			around = inputs.DirectoryOf(dir)
+			found.around = inputs.DirectoryOf(dir)
 		}
-		log.survey.Explore(ctx, around)
-		return explored{log, around}
+		if inputs != nil && log.decoder.IsMetadata() {
+			found.metadata = metadataEvidenceOf(inputs, log.log)
+		}
+		log.survey.Explore(ctx, found.around)
+		return explored{log, found}
 	})
 }
 
@@ -109,7 +117,7 @@ func (s *shape) take(p *model.Partition) {
 
 func (s *shape) finishExploring(result explored) {
 	s.explored = true
-	s.around = result.around
+	s.surroundings = result.surroundings
 	s.evidence = nil
 }
 
@@ -120,6 +128,7 @@ func (s *listScreen) Restarted() ui.Task {
 		log.shape.isAnalysing = false
 	}
 	s.event.isJumping = false
+	s.trail.isSearching = false
 	return s.table.Restarted()
 }
 
@@ -148,44 +157,6 @@ func (s *source) logMap() *logmap.Map {
 	return s.shape.current
 }
 
-// evidenceOf takes nil for a partition whose analysis is not at hand. Its summary still has the losses that a copy holds.
-func evidenceOf(log *source, p *model.Partition) *logmap.Evidence {
-	e := &logmap.Evidence{Dir: log.log.Dir(), Around: log.shape.around, State: log.state}
-	var served visibility.Served
-	addLoss := func(from, to int64, copies []model.CopyRef) {
-		lost := logmap.LostRange{From: from, To: to, IsHeld: slices.ContainsFunc(copies, log.is)}
-		for _, c := range copies {
-			lost.Holders = lists.AppendNew(lost.Holders, c.Broker.Name)
-		}
-		e.Losses = append(e.Losses, lost)
-	}
-	switch {
-	case p != nil:
-		served = p.Served()
-		e.Changes = p.Changes
-		for l := range model.Pieces(p.Losses) {
-			switch {
-			case !l.Counts() || l.From == nil:
-			case l.To == nil:
-				addLoss(*l.From, -1, nil)
-			default:
-				addLoss(*l.From, *l.To, l.Copies)
-			}
-		}
-		// The analysis counts segments by their place in its own list, which an unfinished swap makes another one.
-		if c := state.CopyNamed(p, log.id()); c != nil && slices.Equal(c.Log.Segments, log.log.Segments) {
-			e.Analysed = c.Log
-			e.Compacted = p.Compacted()
-		}
-	case log.partition != nil:
-		for _, l := range log.partition.lost {
-			addLoss(l.From, l.To, l.Copies)
-		}
-	}
-	e.FindLimits(served)
-	return e
-}
-
 // dayOf returns a time on the day that a time of day stands for. That is the day of nearMs, unless the log has that time
 // only on the day after or before.
 func (s *listScreen) dayOf(typed string, nearMs int64) int64 {
@@ -203,7 +174,7 @@ func (s *listScreen) dayOf(typed string, nearMs int64) int64 {
 	return nearMs
 }
 
-// withMap adds the map below the head lines. Its legend joins the last of them if that has room, and else gets its own.
+// withMap adds the map and its legend below the head lines.
 func (s *listScreen) withMap(head []string, w, h int, st *ui.Theme) []string {
 	log := s.mapped()
 	if log == nil || h < mapFrom {
@@ -212,20 +183,30 @@ func (s *listScreen) withMap(head []string, w, h int, st *ui.Theme) []string {
 	m := log.logMap()
 	picture := m.Draw(w, s.cursor(), st)
 	entries := picture.Legend
-	if len(m.Events) > 0 {
+	if len(m.Events) > 0 && s.selected() != nil {
 		entries = append(entries, st.Key.Render("( )")+st.Dim.Render(" jump"))
 	}
 	if s.lost { // The headline is about all partitions.
 		head = append(head, ui.Cut(visible.Escape(log.label()), w))
 	}
+	with := withLegend(head, entries, w)
+	for _, extra := range picture.Extras {
+		more := slices.Insert(slices.Clone(entries), 0, extra)
+		if longer := withLegend(head, more, w); len(longer) == len(with) {
+			with, entries = longer, more
+		}
+	}
+	return slices.Concat(with, picture.Lines, s.longEvent(w, st))
+}
+
+// withLegend joins a legend to the last of the head lines if that has room, and else gives it its own.
+func withLegend(head, entries []string, w int) []string {
 	last := len(head) - 1
 	legend := strings.Join(entries, legendGap)
 	if room := w - ui.Width(legend); room >= ui.Width(head[last]+legendGap) {
-		head[last] = ui.Fit(head[last], room) + legend
-	} else {
-		head = append(head, legendLines(entries, w)...)
+		return append(head[:last:last], ui.Fit(head[last], room)+legend)
 	}
-	return slices.Concat(head, picture.Lines, s.longEvent(w, st))
+	return slices.Concat(head, legendLines(entries, w))
 }
 
 const legendGap = "  "

@@ -13,6 +13,8 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
 	"kafsck/internal/lists"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/records/query"
 	"kafsck/replica"
@@ -26,15 +28,21 @@ import (
 
 // source is the offsets [from, to) of one log. Tasks share it.
 type source struct {
-	index     int        // position in its list of sources
+	*sharedLog
+	index    int // position in its list of sources
+	from, to int64
+}
+
+// sharedLog is what the sources of one log have in common. A list can have thousands of them.
+type sharedLog struct {
 	partition *partition // nil for a log that the verdict does not cover, such as the metadata
 	log       *batches.Log
 	state     replica.State
 	broker    string
 	decoder   record.Decoder
 	at        query.Place
-	from, to  int64
-	lost      []state.LostRange // the lost ranges that this log holds
+	moment    string         // as Copy.Moment
+	lost      []replica.Span // the lost offsets that this log holds, merged
 
 	narrowed atomic.Bool // see hides
 	// survey notes what is read, for the map. It is nil unless a list shows this source. Tasks must not use shape.
@@ -118,9 +126,7 @@ func (p *partition) lostSources(dirs []*logdir.Partition) (sources []*source, er
 	for _, lost := range p.lost {
 		for _, ref := range lost.Copies {
 			if i := slices.IndexFunc(logs, func(s *source) bool { return s.is(ref) }); i >= 0 {
-				s := newSource(p, logs[i].log, logs[i].state, p.decoders)
-				s.from, s.to = lost.From, lost.To
-				sources = append(sources, s)
+				sources = append(sources, &source{sharedLog: logs[i].sharedLog, from: lost.From, to: lost.To})
 				break
 			}
 		}
@@ -133,21 +139,37 @@ func (p *partition) lostSources(dirs []*logdir.Partition) (sources []*source, er
 func newSource(p *partition, log *batches.Log, logState replica.State, decoders record.Decoders) *source {
 	dir := log.Dir()
 	broker := dir.LogDir.Broker
-	s := &source{
+	shared := &sharedLog{
 		partition: p, log: log, state: logState, broker: broker.String(), decoder: decoders.For(dir.Topic),
-		at:   query.Place{Partition: dir.Name(), Broker: broker.ID, BrokerKnown: broker.IDKnown},
-		from: math.MinInt64, to: math.MaxInt64, bounds: map[int][]int64{},
+		at: query.Place{Partition: dir.Name(), Broker: broker.ID, BrokerKnown: broker.IDKnown}, bounds: map[int][]int64{},
 	}
+	s := shared.entire()
 	if p != nil {
 		s.at.TopicID = p.ref.TopicID
+		s.moment = momentOf(p.ref.Cluster, broker)
 		for _, lost := range p.lost {
 			if slices.ContainsFunc(lost.Copies, s.is) {
-				s.lost = append(s.lost, lost)
+				s.lost = append(s.lost, replica.Span{From: lost.From, To: lost.To})
 			}
 		}
+		s.lost = spans.Merge(s.lost)
 	}
 	return s
 }
+
+// entire returns the source for all offsets of a log.
+func (l *sharedLog) entire() *source {
+	return &source{sharedLog: l, from: math.MinInt64, to: math.MaxInt64}
+}
+
+// momentOf is Copy.Moment for a log that has not been analysed.
+func momentOf(cl *model.Cluster, b *logdir.Broker) string {
+	hasEarlier := slices.ContainsFunc(cl.Earlier, func(earlier *logdir.Broker) bool { return earlier.Later == b })
+	return words.If(slices.Contains(cl.Earlier, b), "before", words.When(hasEarlier, "after"))
+}
+
+// holder names the broker, and tells its two copies apart.
+func (s *source) holder() string { return s.broker + words.Prefixed(" ", s.moment) }
 
 // id is the path of the first segment, which no other log has.
 func (s *source) id() string { return s.log.Segments[0].Log.Path }
@@ -157,9 +179,7 @@ func (s *source) is(ref model.CopyRef) bool {
 	return ref.State == s.state && (ref.File == s.log.Dir().Dir || ref.File == s.id())
 }
 
-func (s *source) isLost(offset int64) bool {
-	return slices.ContainsFunc(s.lost, func(r state.LostRange) bool { return r.From <= offset && offset < r.To })
-}
+func (s *source) isLost(offset int64) bool { return spans.OverlapsMerged(s.lost, offset, offset+1) }
 
 // hides reports whether a list leaves out a record. A narrowed list of the metadata log hides NO_OP, and any other one
 // all records without a fault.
@@ -190,7 +210,7 @@ func (s *source) label() string {
 	if s.broker == "-" {
 		return "standard input"
 	}
-	label := narrate.Place(s.at.Partition, s.broker, nil)
+	label := narrate.Place(s.at.Partition, s.broker, nil) + words.Prefixed(" ", s.moment)
 	if aside := state.SetAside(s.state); aside != "" {
 		label += " (" + aside + ")"
 	}

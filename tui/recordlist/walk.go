@@ -50,6 +50,8 @@ type walker struct {
 	// record and gap return false to end the walk. The record is valid only during the call.
 	record func(place, *record.Record) bool
 	gap    func(place, gap) bool
+	// skips, if set, reports whether the records of an intact batch need not be decoded.
+	skips func(place, *segment.Frame) bool
 
 	decompressor *batch.Decompressor
 	surveyed     *logmap.Walk // nil unless the source has a map
@@ -105,6 +107,9 @@ func (w *walker) frame(at, from place, f *segment.Frame) bool {
 		frame := logseek.FrameOf(f)
 		level, text := batches.DescribeFrame(&frame)
 		return w.gap(at, gap{level, text + " (" + ui.HumanBytes(f.Len) + ")"})
+	}
+	if w.skips != nil && f.Damage == nil && w.skips(at, f) {
+		return true
 	}
 	more := true
 	err := record.Each(f, w.decompressor, func(r *record.Record) bool {

@@ -17,6 +17,11 @@ func (r *row) limits() *logmap.Limits {
 	return &r.source.evidence().Limits
 }
 
+// isTruncated reports whether the record is in the earlier copy of a broker, which has truncated it since.
+func (r *row) isTruncated() bool {
+	return r.source.survey != nil && r.source.evidence().HasTruncated(r.record.Offset)
+}
+
 func (r *row) isDeleted() bool {
 	return r.facts().BelowLogStart || r.limits().IsDeleted(r.record.Offset)
 }
@@ -34,6 +39,8 @@ func (r *row) fadedAs() string {
 	switch {
 	case r.record == nil:
 		return ""
+	case r.isTruncated():
+		return string(logmap.SignTruncated)
 	case r.isDeleted():
 		return string(logmap.SignDeleted)
 	case r.record.IsControl():

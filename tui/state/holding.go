@@ -7,7 +7,9 @@ import (
 
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/words"
+	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/verdict"
 	"kafsck/verdict/narrate"
@@ -106,6 +108,18 @@ func concerns(f *finding.Finding, c *model.Copy) bool {
 	}
 	// A finding about the broker, or about a file of its log directory, counts for its replica.
 	return isReplica(c) && !strings.Contains(f.At.File, "/"+path.Base(c.Dir)+"/")
+}
+
+// FindingsOf returns the findings about the offsets of a copy. Files that were set aside share the directory of another log, so
+// they have only the findings about themselves.
+func FindingsOf(p *model.Partition, c *model.Copy) (list []*finding.Finding) {
+	for f := range lists.Pointers(p.Findings) {
+		isInSegments := func(s *logdir.Segment) bool { return f.Concerns(s.Log.Path) }
+		if concerns(f, c) && (!c.State.IsSetAside() || slices.ContainsFunc(c.Log.Segments, isInSegments)) {
+			list = append(list, f)
+		}
+	}
+	return list
 }
 
 // Role says what a copy is to its partition: leader, follower, or how it was set aside.

@@ -42,6 +42,14 @@ type Binding struct {
 	Do func(Control)
 	// Route, if set, is opened by the root; the screen does not see the key.
 	Route Route
+	// IsOpposite marks the second key of a Pair.
+	IsOpposite bool
+}
+
+// Pair returns two keys that move in opposite directions. The status line names only the first, and the short help both in one entry.
+func Pair(forward, back Binding) []Binding {
+	back.IsOpposite = true
+	return []Binding{forward, back}
 }
 
 // WithHint returns the binding with a text for the status line, where a screen shows a key that works everywhere.
