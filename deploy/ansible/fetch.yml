@@ -42,3 +42,12 @@
     fail_on_missing: "{{ fetch_required }}"
   vars:
     ansible_become: "{{ 'small-enough-for-become' in access.stdout | default('') }}"
+
+- name: Make the local file private
+  ansible.builtin.file:
+    path: "{{ fetch_to }}"
+    mode: "0600"
+  when: fetch_to is exists
+  delegate_to: localhost
+  vars:
+    ansible_become: false
