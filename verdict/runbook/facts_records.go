@@ -17,11 +17,11 @@ import (
 
 // leaderLacksUnkept reports whether a leader lacks records that only a disk, a .deleted file or a bundle's node still has.
 // A reported loss can only bring the keeping forward. What has to be kept does not depend on it.
-func (r *facts) leaderLacksUnkept() bool {
-	return slices.ContainsFunc(r.unkept(), func(x model.RecordRange) bool {
-		return x.Abandoned || slices.ContainsFunc(r.restart.ToSave, func(lost model.RecordRange) bool {
-			return lost.Partition == x.Partition && lost.From < x.To && x.From < lost.To
-		})
+func (r *facts) leaderLacksUnkept() bool { return slices.ContainsFunc(r.unkept(), r.leaderLacks) }
+
+func (r *facts) leaderLacks(x model.RecordRange) bool {
+	return x.Abandoned || slices.ContainsFunc(r.restart.ToSave, func(lost model.RecordRange) bool {
+		return lost.Partition == x.Partition && lost.From < x.To && x.From < lost.To
 	})
 }
 

@@ -194,13 +194,14 @@ func (x *InPlace) dangerBesidesRepair(r *runbook) string {
 		changed[a.Partition] = changed[a.Partition] || a.ChangesLogs()
 	}
 	inCluster := r.ownRoute() == starts.NoRoute && !r.Case.LacksReplicas()
-	isUnchanged := func(records model.RecordRange) bool { return !changed[records.Partition] }
+	// A healthy log has unkept records too, such as those in the .deleted files of its cleaner.
+	isInDanger := func(records model.RecordRange) bool { return !changed[records.Partition] && r.leaderLacks(records) }
 	switch {
 	case len(r.lastInSync()) > 0:
 		return r.whyStopped(r.toStart)
 	case !inCluster:
 		return ""
-	case slices.ContainsFunc(r.unkept(), isUnchanged):
+	case slices.ContainsFunc(r.unkept(), isInDanger):
 		return deletesUnsaved
 	}
 	standing := r.judgement().Weightiest(r.toStart...).Of(decision.UncheckedDisks, decision.NoMetadata, decision.NoQuorum, decision.EmptyDisk, decision.NewDisk, decision.DeadNode)
