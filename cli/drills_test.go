@@ -42,7 +42,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		{rule: "a deleted topic is collected if a broker has missed the deletion", recording: "freed-and-dead", flags: []string{"--freed", "4", "--dead", "6"},
 			want: []string{"keep", "add-input", "add-input", "add-input", "inspect"}},
 		{rule: "a deleted topic is saved, and no start is advised without a broker that is down", recording: "deleted-and-down",
-			want: []string{"setting", "keep", "save", "undo-setting"}},
+			want: []string{"setting", "keep", "save", "add-input", "undo-setting"}},
 		{rule: "if all brokers beside a dead one must be down, they are judged as stopped", recording: "all-damaged-and-dead", flags: []string{"--dead", "8"},
 			want: []string{"keep", "stop", "copy", "inspect"}},
 		{rule: "a broker that waits for the quorum is stopped before space is freed on another", recording: "full-and-restarted",
@@ -52,7 +52,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		{rule: "records that only a -delete directory has are saved before the extension", recording: "moved-and-power", flags: []string{"--topic", "state"},
 			want: []string{"save", "plan", "repair", "inspect"}},
 		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
-			want: []string{"setting", "add-input", "keep", "save"}},
+			want: []string{"setting", "add-input", "keep", "save", "add-input"}},
 		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",
 			want: []string{"keep", "add-input", "add-input", "add-input", "inspect"}},
 		{rule: "lost metadata are asked for before any repair", recording: "power", remove: []string{"broker-9", "*/__cluster_metadata-0"}, flags: []string{"--stopped"},
@@ -349,7 +349,7 @@ func TestTransactionWhoseMarkerAnElectionRemovedIsSaved(t *testing.T) {
 // power cut, and had just restarted with prestart.
 func TestTransactionThatLostItsMarkerBeforeARestartHangs(t *testing.T) {
 	t.Parallel()
-	expectProse(t, "verdict", "testdata/single-node-restarted.kafsck", 1, "starts at offset 94 is hanging", "the coordinator decided to commit it")
+	expectProse(t, "verdict", "testdata/single-node-restarted.kafsck", 3, "starts at offset 94 is hanging", "the coordinator decided to commit it")
 }
 
 // Broker 4 lost power during a transaction. Its second unclean election replaced no other leader, so it removed no marker.

@@ -19,7 +19,7 @@ const smallLimit = 16 << 20
 
 // keepPhase ends when the folder or an export has every record that a later step can destroy. keepFirst adds its first
 // steps, which put those records into the folder.
-var keepPhase = phase{(*runbook).referToVerdict, (*runbook).save, (*runbook).saveDeleted, always((*runbook).saveStrays)}
+var keepPhase = phase{(*runbook).referToVerdict, (*runbook).save, (*runbook).saveDeleted, always((*runbook).askAfterDeleted), always((*runbook).saveStrays)}
 
 // mayDestroy reports whether a step changes a broker's files, or leads to one that does. Collecting records is included,
 // because the folder asks for exactly those that it has to keep.

@@ -39,10 +39,10 @@ func (r *runbook) keepDeleted() {
 // saveDeleted adds the step that exports deleted topics, whose files a broker removes when it runs or starts. A deletion
 // is usually deliberate, and the closing check would miss the records unless the operator says so.
 func (r *runbook) saveDeleted() (ends bool) {
-	deleted := r.deletedTopics()
-	if len(deleted) == 0 || r.needsPlan() { // a repair leaves their files alone
+	if !r.savesDeleted() {
 		return false
 	}
+	deleted := r.deletedTopics()
 	if r.collectDeleted(deleted) {
 		return true
 	}
@@ -53,6 +53,9 @@ func (r *runbook) saveDeleted() (ends bool) {
 	s.Instead = append(s.Instead, r.goOnWithout("If the deletion was deliberate", deleted))
 	return false
 }
+
+// savesDeleted reports whether deleted topics are to be saved now. They can wait for a repair, which leaves their files alone.
+func (r *runbook) savesDeleted() bool { return len(r.deletedTopics()) > 0 && !r.needsPlan() }
 
 // goOnWithout returns the way on for an operator who does not want the records of some topics.
 func (r *facts) goOnWithout(condition string, topics []verdict.TopicRemains) steps.Alternative {

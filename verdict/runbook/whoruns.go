@@ -57,7 +57,16 @@ func (r *runbook) askWhoRuns() (ends bool) {
 }
 
 // askWhetherAllDown ends the list with that question if it decides between an all-clear and records at risk.
-func (r *runbook) askWhetherAllDown() (ends bool) {
+func (r *runbook) askWhetherAllDown() (ends bool) { return !r.savesDeleted() && r.addWhetherAllDown() }
+
+// askAfterDeleted asks it only after a deleted topic is saved, because the brokers remove those files within a minute.
+func (r *runbook) askAfterDeleted() {
+	if r.savesDeleted() {
+		r.addWhetherAllDown()
+	}
+}
+
+func (r *runbook) addWhetherAllDown() (added bool) {
 	names := r.restart.LoseIfAllDown
 	unsure := lists.Without(r.Case.Seen.Brokers, r.Nodes.IsStopped)
 	claimsHealth := slices.Contains([]string{"", "loss", "predict start"}, r.Verb) && r.Case.Class() <= verdict.Warning
