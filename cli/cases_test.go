@@ -111,7 +111,11 @@ func TestDamagedCases(t *testing.T) {
 		if beside[c.ID] != "" && got[beside[c.ID]] == nil {
 			t.Errorf("%s: %s is not raised, though its recipe brings it about", c.ID, beside[c.ID])
 		}
-		if want := map[bool]int{true: 1}[worst != "note"]; code != want && !(unread && code == want|2) {
+		want := map[bool]int{true: 1}[worst != "note"]
+		if want == 0 && got["oldest-segment-removed"] != nil { // the segment may only have been left out of the copy
+			want = 2
+		}
+		if code != want && !(unread && code == want|2) {
 			t.Errorf("%s: exit code %d, want %d", c.ID, code, want)
 		}
 	}
