@@ -105,11 +105,9 @@ func TestExtendAfterPowerCut(t *testing.T) {
 		t.Errorf("the last line is %q", last)
 	}
 	sameLogs(t, power, result)
-	for _, repaired := range []string{power, result} {
-		if code, _, _ := kafsck("--json", repaired); code != 2 {
-			t.Errorf("exit code %d for %s, want 2: equal logs do not show that the crash lost nothing", code, repaired)
-		}
-	}
+	// Equal logs do not show that the crash lost nothing. In place, the backups still have the high watermarks that prove a loss.
+	expectProse(t, "", result, 2, "UNDETERMINED")
+	expectProse(t, "", power, 3, "LOST at least 127 committed records", "UNDETERMINED")
 	runWith(t, succeeds, "repair", "undo", glob(t, power, "broker-1", "d0.kafsck-*")[0])
 	if after := snapshotOf(t, power); !maps.Equal(filesIn(after), filesIn(before)) {
 		t.Errorf("undo leaves changes: %v", rofstest.Changes(before, after))

@@ -158,7 +158,7 @@ func TestMainHelpShowsRealOutput(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	runShown(t, dir, `kafsck demo --extract incident && kafsck demo healthy --extract disks &&
-		printf junk >disks/broker-2/orders-0/leader-epoch-checkpoint &&
+		printf junk >disks/broker-1/orders-0/leader-epoch-checkpoint &&
 		for n in 1 2 3; do echo kafka-$n incident/broker-$n; done >nodes.txt`, 0)
 	shown := regexp.MustCompile(`(?m)^  (kafsck .*)\n      (.*?)(?: …)?$`).FindAllStringSubmatch(commandTree().Example, -1)
 	if len(shown) < 6 {

@@ -198,7 +198,7 @@ func TestARebuildFromBundlesGoesThroughTheFolder(t *testing.T) {
 		}
 		cluster := filepath.Join(d.dir, "in")
 		rename(t, collectNodes(t, cluster, "--quick"), filepath.Join(d.dir, "bundles"))
-		d.expect("kafsck bundles", 0, "kafsck --keep incident-1 bundles")
+		d.expect("kafsck bundles", exit.Incomplete, "kafsck --keep incident-1 bundles")
 		d.expect("kafsck --keep incident-1 bundles", exit.Incomplete, "--out incident-1/plan.json")
 		d.expect("kafsck repair plan --rebuild-metadata --controller 1 --kafka 4.4 --out incident-1/plan.json incident-1", exit.Findings)
 		d.expect("kafsck incident-1", exit.Incomplete, "kafsck repair apply incident-1/plan.json", "!--rebuild-metadata --controller")

@@ -38,14 +38,14 @@ func TestLossWithoutLeaderBeginsAtTheFork(t *testing.T) {
 
 func TestTransactionFromBeforeACrashMayHang(t *testing.T) {
 	disks := mendedHistory(t, "marker-lost-in-crash")
-	expectProse(t, "verdict", disks, 1, "may be hanging", "find-hanging --topic orders --partition 0", "!abort --topic")
+	expectProse(t, "verdict", disks, 3, "may be hanging", "find-hanging --topic orders --partition 0", "!abort --topic")
 	expectProse(t, "txns", disks, 1, "MAY HANG", "Go on only if this lists it", "export the records before you abort")
 }
 
 func TestUnprovedAbortComesAfterAnExport(t *testing.T) {
 	const exportFirst = "If they include an export, run that first"
 	disks := mendedHistory(t, "marker-lost-in-crash")
-	expectProse(t, "verdict", disks, 1, "may hang", exportFirst)
+	expectProse(t, "verdict", disks, 3, "may hang", exportFirst)
 
 	folder := inFolder(t, disks)
 	if err := os.Rename(mendedHistory(t, "marker-lost-in-crash"), filepath.Join(folder, "evidence-2")); err != nil {

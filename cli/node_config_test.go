@@ -143,7 +143,8 @@ func TestStartWithServerProperties(t *testing.T) {
 func TestADirectoryThatIsNotGivenIsACondition(t *testing.T) {
 	t.Parallel()
 	runScene(t, "one node", singleNode, func(s scene) {
-		all, more := s.configured("log.dirs="+s.dir), s.configured("log.dirs="+s.dir+",/second")
+		known := s.knownCrash()
+		all, more := known+s.configured("log.dirs="+s.dir), known+s.configured("log.dirs="+s.dir+",/second")
 		s.expect("predict start"+all, 0, `OK +broker`)
 		s.expect("predict start"+more, 0, `OK\? +broker`, "ONLY IF the other directories")
 		if got := s.ask("predict start" + more).all("summary")[0].Conditions; !slices.Equal(got, []string{"other-directories-intact"}) {
@@ -165,8 +166,8 @@ func TestSettingsThatCannotBeUsed(t *testing.T) {
 			s.Errorf("exit code %d, %+v", a.code, got)
 		}
 		s.expect(variable, exit.Incomplete, `node.id=\$\{env:ID\}`)
-		s.expect("loss"+variable, 0) // it does not need the id
-		s.expect("loss"+s.configured("min.insync.replicas=${env:ISR}"), exit.Incomplete, `min.insync.replicas=\$\{env:ISR\}`)
+		s.expect("loss"+variable+s.knownCrash(), 0) // it does not need the id
+		s.expect("loss"+s.knownCrash()+s.configured("min.insync.replicas=${env:ISR}"), exit.Incomplete, `min.insync.replicas=\$\{env:ISR\}`)
 	})
 	runScene(t, "a file for each node", "kraft-nodes/pair", func(s scene) {
 		flags := s.configured("node.id=1 process.roles=broker min.insync.replicas=2") + s.configured("node.id=9 process.roles=controller unclean.leader.election.enable=true")
@@ -276,7 +277,8 @@ func TestAdviceForASingleNode(t *testing.T) {
 		s.expect("check", exit.Findings, "only voter", "!Keep it stopped")
 	})
 	runScene(t, "unchanged", singleNode, func(s scene) {
-		s.expect("", 0, "without a clean shutdown before an earlier start", "as far as these inputs show", `skip\s+or\s+repeat`)
+		s.expect("", exit.Incomplete, "UNDETERMINED", "broker 1 crashed")
+		s.expect(s.knownCrash(), 0, "^OK")
 		s.expect("predict start --kafka 7.6", 0, `use --kafka 3\.6`)
 		s.expect("predict start"+s.configured("log.dirs="+s.dir+",/second"), 0, "the inputs lack /second,")
 	})
@@ -309,12 +311,13 @@ func TestTopicsSetAside(t *testing.T) {
 		}
 	}
 	runScene(t, "one node", singleNode, func(s scene) {
+		known := s.knownCrash()
 		setAside(s, "broker-1", "")
 		expect(s, 4, 507)
 		expectExport(s, 507)
-		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "[$] kafsck --keep")
-		s.expect("--json --keep "+filepath.Join(s.TempDir(), "incident-1"), exit.Findings, "kafsck repair plan --adopt zk-unclean", "kafsck export --stray")
-		s.expect("loss", exit.Findings, "507 records", "!every record")
+		s.expect(known, exit.Findings, "zk-failover.*zk-unclean", "[$] kafsck --keep")
+		s.expect("--json --keep "+filepath.Join(s.TempDir(), "incident-1"), exit.Findings|exit.Incomplete, "kafsck repair plan --adopt zk-unclean", "kafsck export --stray")
+		s.expect("loss"+known, exit.Findings, "507 records", "!every record")
 		s.expect("repair plan --all", exit.Findings, "NO REPAIR")
 
 		// Clients have created two of the topics again, and written other records at the same offsets.
@@ -333,7 +336,7 @@ func TestTopicsSetAside(t *testing.T) {
 	})
 	runScene(t, "the next command of a quick run works", singleNode, func(s scene) {
 		setAside(s, "broker-1", "")
-		s.expect("--quick --json", exit.Findings, "kafsck export --stray", `!export --stray [^"]*--quick`)
+		s.expect("--quick --json", exit.Findings|exit.Incomplete, "kafsck export --stray", `!export --stray [^"]*--quick`)
 	})
 	runScene(t, "the metadata still assign the partition", singleNode, func(s scene) {
 		dir := filepath.Join(s.dir, "compact-swap-0")
@@ -342,7 +345,7 @@ func TestTopicsSetAside(t *testing.T) {
 			s.Errorf("%+v", f)
 		}
 		s.expect("predict start", exit.Findings, "STRAY", "!loses no record", " 1[.] .*rename each -stray directory .* before you start", "!Start broker")
-		s.expect("", exit.Findings, "rename each -stray directory")
+		s.expect("", exit.Findings|exit.Incomplete, "rename each -stray directory")
 		if _, plan, _ := kafsck("repair", "plan", s.dir); strings.Contains(plan, "move-aside") {
 			s.Errorf("the plan moves the only copy away:\n%s", plan)
 		}

@@ -157,7 +157,7 @@ func TestOutvotedMetadata(t *testing.T) {
 		if got := s.ask("predict start").first("summary").Conditions; !slices.Equal(got, []string{"no-later-election"}) {
 			s.Errorf("conditions %v", got)
 		}
-		s.expect("predict start", 0, "^DO NOT START .* NOT COMPARED", "ONLY IF no election", "last in-sync replica")
+		s.expect("predict start", exit.Incomplete, "^DO NOT START .* NOT COMPARED", "ONLY IF no election", "last in-sync replica")
 	})
 }
 

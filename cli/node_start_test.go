@@ -16,7 +16,7 @@ const (
 	metadataLog = "__cluster_metadata-0/"
 	segmentZero = "00000000000000000000.log"
 
-	singleNode    = "cleaner-swap/stage-c/broker-1" // broker and only voter, stopped cleanly
+	singleNode    = "cleaner-swap/stage-c/broker-1" // broker and only voter, stopped cleanly after an earlier crash
 	threeBrokers  = "epoch-history/stage-c"         // node 9 is the only controller
 	withSnapshots = "base/M1"                       // the metadata of one voter
 )
@@ -64,6 +64,14 @@ func (s scene) replace(name, pattern, with string) {
 func (s scene) expect(command string, code int, patterns ...string) {
 	s.Helper()
 	expectProse(s.T, command, s.dir, code, patterns...)
+}
+
+// knownCrash returns the flag that accepts a crash in the recording. That of an only replica leaves a doubt until then.
+func (s scene) knownCrash() string {
+	_, out, _ := kafsck("loss", "--json", s.dir)
+	known := filepath.Join(s.TempDir(), "known.jsonl")
+	write(s.T, known, out)
+	return " --known " + known
 }
 
 // agree expects the same from the verdict, check and predict start.

@@ -12,7 +12,7 @@ import (
 // This test changes a global variable, so it must not be parallel.
 func TestStepsOnWindowsOfferNoRepairInPlace(t *testing.T) {
 	t.Chdir(t.TempDir())
-	const checkpoint = "healthy/broker-2/orders-0/leader-epoch-checkpoint"
+	const checkpoint = "healthy/broker-1/orders-0/leader-epoch-checkpoint"
 	kafsck("demo", "--extract", "healthy")
 	write(t, checkpoint, "junk")
 	inPlace := regexp.MustCompile(`--in-place|kafsck repair /?healthy`)
@@ -20,7 +20,7 @@ func TestStepsOnWindowsOfferNoRepairInPlace(t *testing.T) {
 
 	for _, runbook.RepairsInPlace = range []bool{true, false} {
 		for _, args := range [][]string{
-			{"healthy/broker-2"},
+			{"healthy/broker-1"},
 			{"repair", "plan", "--out", t.TempDir() + "/plan.json", "healthy"},
 			{"explain", "java.io.IOException: Malformed line in checkpoint file (/" + checkpoint + "): 'junk'"},
 		} {

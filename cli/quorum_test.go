@@ -44,6 +44,9 @@ func (s scene) restoreByTheSteps(flags string) string {
 func TestStepsRestoreTheQuorum(t *testing.T) {
 	t.Parallel()
 	const all = "Start controllers 1, 2 and 3 and broker 4"
+	// A check of the nodes' settings has to come before these starts, so the answer still begins with DO NOT START.
+	verdictCodes := map[string]int{"quorum/one-survivor": exit.Incomplete, "quorum/moved": exit.Incomplete}
+	predictionCodes := map[string]int{"quorum/one-survivor": exit.Incomplete}
 	for _, c := range []struct{ recording, flags, start string }{
 		{"quorum/one-survivor", "--dead 1,2", "includes 127.0.0.1:25003, .*never return.*Start controller 3 and broker 4.*add-controller"},
 		{"quorum/one-survivor-formatted", "", all},
@@ -58,8 +61,8 @@ func TestStepsRestoreTheQuorum(t *testing.T) {
 				c.flags = s.movedFiles(1, 2, 3)
 			}
 			before := contentsOf(s.T, s.dir)
-			s.expect(s.restoreByTheSteps(c.flags), 0, c.start)
-			s.expect("predict start "+c.flags, 0, "!stray")
+			s.expect(s.restoreByTheSteps(c.flags), verdictCodes[c.recording], c.start)
+			s.expect("predict start "+c.flags, predictionCodes[c.recording], "!stray")
 			undoAll(s.T, s.dir)
 			requireSameContents(s.T, "undone", contentsOf(s.T, s.dir), before)
 		})
@@ -134,7 +137,7 @@ func TestNewVoters(t *testing.T) {
 		s.expect("--dead 1,2,3", exit.Findings, "[$] kafka-storage.sh format .* --no-initial-controllers", "--controller ID@HOST:PORT")
 		_, plan := planOn(s.T, []string{collectNodes(s.T, s.dir)}, "--dead", "1,2,3", "--controller", "7@[::1]:9093")
 		applyPatches(s.T, plan, s.dir)
-		s.expect("--dead 1,2,3 --applied "+plan, 0, `includes \[::1\]:9093`, "Start controller 7 and broker 4", "!format")
+		s.expect("--dead 1,2,3 --applied "+plan, exit.Incomplete, "^DO NOT START", `includes \[::1\]:9093`, "Start controller 7 and broker 4", "!format")
 	})
 	runScene(t, "a voter misses its patch", "quorum/moved", func(s scene) {
 		old := copyOf(s.T, s.dir)

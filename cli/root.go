@@ -52,8 +52,8 @@ or archive of those. No cluster is needed. Only recover, repair and prestart cha
       unclean-demo-0  offset 141  epoch 0  broker 1  2026-11-30T01:52:09.418Z  (not on the leader) …
 
   Repair a damaged checkpoint, or recover a cluster over ssh:
-  kafsck repair disks/broker-2/orders-0/leader-epoch-checkpoint --yes
-      REPAIRED disks/broker-2/orders-0/leader-epoch-checkpoint; no record is lost
+  kafsck repair disks/broker-1/orders-0/leader-epoch-checkpoint --yes
+      REPAIRED disks/broker-1/orders-0/leader-epoch-checkpoint; no record is lost
   kafsck recover incident-1 --nodes nodes.txt
       Collected evidence from kafka-1, kafka-2 and kafka-3.`,
 		Version:       thisBuild().String(),

@@ -39,7 +39,7 @@ const verdictVerb = request.Verdict
 var verdictExitHelp = exitHelp(
 	"0  nothing was found; that alone is no permission to start a broker, which only the steps give",
 	"1  something is lost, damaged or different between replicas",
-	"2  incomplete: something could not be read or determined (3: both), or the steps alone say DO NOT START",
+	"2  incomplete: something could not be read or determined (3: both), or DO NOT START alone",
 	"4  refused for safety: the output exists, a broker is running, or an input changed")
 
 func newVerdictCommand(a *console.App) *cobra.Command {

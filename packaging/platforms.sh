@@ -21,11 +21,11 @@ diff native.txt arm64.txt
 grep -E '^LOST +at least 100 ' arm64.txt
 
 arm64 demo --extract healthy >/dev/null
-checkpoint=healthy/broker-2/orders-0/leader-epoch-checkpoint
+checkpoint=healthy/broker-1/orders-0/leader-epoch-checkpoint
 cp $checkpoint written-by-kafka
 printf junk >$checkpoint
-arm64 repair healthy/broker-2 --yes | grep '^REPAIRED'
+arm64 repair healthy/broker-1 --yes | grep '^REPAIRED'
 cmp $checkpoint written-by-kafka
 arm64 healthy | grep '^OK'
-arm64 repair undo healthy/broker-2 | grep '^UNDONE'
+arm64 repair undo healthy/broker-1 | grep '^UNDONE'
 test "$(cat $checkpoint)" = junk
