@@ -192,7 +192,8 @@ func (s *statesOfID) isLost() bool {
 		return false
 	}
 	if a := s.home.Story.Asked; a.IsSynced() { // that replica has what its leader has
-		return a.State.LeaderEpoch > s.leaderEpoch
+		// An ordinary failover drops only a state that was not committed, and the coordinator goes on from the one before it.
+		return a.State.LeaderEpoch > s.leaderEpoch && s.home.Story.LastRewind().ToMs > 0
 	}
 	leader := s.home.Ruling.LeaderCopy // in the same epoch, it may only have been copied earlier
 	return leader != nil && leader.Readable() && leader.Log.LatestEpoch() > s.leaderEpoch
