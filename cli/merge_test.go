@@ -76,7 +76,7 @@ func bundleEachBroker(t *testing.T, stage string, flags ...string) string {
 
 func TestMergeDrawsDamagedBatches(t *testing.T) {
 	t.Parallel()
-	if text := requireSameAsOneRun(t, 2, "diff", fixture.Unpack(t, "cases/BR-23a")); !strings.Contains(text, "! damaged batches") {
+	if text := requireSameAsOneRun(t, 2, "diff", fixture.Unpack(t, "cases/BR-23a")); !strings.Contains(text, "D damaged batches") {
 		t.Errorf("the chart shows no damage:\n%s", text)
 	}
 }

@@ -22,8 +22,8 @@ type barStyle struct {
 }
 
 var (
-	unicodeBars = barStyle{begin: '├', fill: '─', end: '┤', crowd: '╫', gap: '·', damage: '!'}
-	asciiBars   = barStyle{begin: '|', fill: '-', end: '|', crowd: '#', gap: '.', damage: '!'}
+	unicodeBars = barStyle{begin: '├', fill: '─', end: '┤', crowd: '╫', gap: '┄', damage: 'D'}
+	asciiBars   = barStyle{begin: '|', fill: '-', end: '|', crowd: '#', gap: '.', damage: 'D'}
 )
 
 // bar is one line of the drawing. It shows the leader epochs of the offsets [from, to) of a log.
