@@ -97,7 +97,7 @@ func TestAFollowersEndBelowItsWatermarkIsAFault(t *testing.T) {
 
 func TestRemoteRecordsAndSegments(t *testing.T) {
 	s := opened(t, 80, 24, fixture.Unpack(t, "tiered/stage2-clean/broker-3")).text(":partition tier-keep-0").keys("enter", "enter")
-	s.sees("Offsets 0–160 are in the remote tier").keys("c").seesRow(`^›. 161 empty +local`).seesRow(`^ . 0–\d+ +remote `)
+	s.sees("Offsets 0–160 are in the remote tier").keys("c").seesRow(`^›. 161 empty +local`).seesRow(`^ . 0–\d+ +remote +until Nov \d\d \S+ +[\d.]+ KiB`)
 	s.keys("g", "r").sees("only the remote tier has this segment")
 }
 

@@ -22,6 +22,8 @@ type RemoteSegment struct {
 	From, To int64 // offsets [From, To)
 	Epochs   []internaltopic.EpochStart
 	Source   string // where the entry was found, for people
+	// Bytes and MaxTimestampMs are 0 or less unless __remote_log_metadata has them.
+	Bytes, MaxTimestampMs int64 `cbor:",omitempty"`
 }
 
 // Cache returns the epochs that have records in the segment.

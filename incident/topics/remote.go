@@ -76,7 +76,7 @@ func (r *RemoteSegments) ListOf(p *model.Partition) model.RemoteList {
 	for _, s := range r.Of(p) {
 		list.Listed = true
 		at := s.FinishedAt
-		listed := check.RemoteSegment{ID: s.ID.String(), From: s.From, To: s.To, Epochs: s.Epochs,
+		listed := check.RemoteSegment{ID: s.ID.String(), From: s.From, To: s.To, Epochs: s.Epochs, Bytes: int64(s.SizeBytes), MaxTimestampMs: s.MaxTimestampMs,
 			Source: fmt.Sprintf("%s, %s-%d offset %d", at.File, model.RemoteLogTopic, at.Partition, at.Offset)}
 		if s.Held() {
 			list.Held = append(list.Held, listed)

@@ -23,6 +23,9 @@ func segmentRows(w *state.Session, list []segmentRow, known map[*logdir.Segment]
 	facts := make([]segmentFacts, len(list)) // The table may sort in the background, while more become known.
 	for i := range list {
 		facts[i] = known[list[i].seg]
+		if r := list[i].remote; r != nil {
+			facts[i].FirstMs, facts[i].LastMs = -1, cmp.Or(r.MaxTimestampMs, -1)
+		}
 	}
 	isRemote := func(i int) bool { return list[i].remote != nil }
 	isUnknown := func(i int) bool { return !facts[i].known }
@@ -51,8 +54,8 @@ func segmentRows(w *state.Session, list []segmentRow, known map[*logdir.Segment]
 		Columns: slices.Concat([]ui.Column{
 			ui.TextColumn("offsets", 0, func(i int) string { return list[i].offsets(&facts[i]) }).Valued(func(i int) any { return list[i].baseOffset() }),
 			ui.TextColumn("state", 0, func(i int) string { return list[i].place() }),
-			times.Valued(func(i int) any { return ui.OrNil(facts[i].FirstMs) }).Unless(isUnknown, ""),
-			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return list[i].file.Size }).Unless(isRemote, ""),
+			times.Valued(func(i int) any { return ui.OrNil(facts[i].FirstMs) }).Unless(func(i int) bool { return isUnknown(i) && !isRemote(i) }, ""),
+			ui.OptionalColumn("size", ui.HumanBytes, "", func(i int) int64 { return list[i].size() }),
 			ui.TextColumn("epochs", 0, func(i int) string { return list[i].epochs(&facts[i]) }),
 			ui.TextColumn("indexes", 0, func(i int) string { return list[i].indexes }),
 			ui.TextColumn("format", 0, func(i int) string { return formats(facts[i].Contents) }),
@@ -73,6 +76,14 @@ func (x *segmentRow) baseOffset() int64 {
 		return x.remote.From
 	}
 	return x.seg.BaseOffset
+}
+
+// size returns -1 if it is not known.
+func (x *segmentRow) size() int64 {
+	if x.remote != nil {
+		return cmp.Or(x.remote.Bytes, -1)
+	}
+	return x.file.Size
 }
 
 func (x *segmentRow) offsets(f *segmentFacts) string {
@@ -131,7 +142,7 @@ func period(firstMs, lastMs int64) string {
 	case firstMs < 0 && lastMs < 0:
 		return ""
 	case firstMs < 0:
-		return "?–" + last.Format(withDay)
+		return "until " + last.Format(withDay)
 	case lastMs < 0:
 		return first.Format(withDay) + "–?"
 	case first.Format(time.DateOnly) == last.Format(time.DateOnly):
