@@ -110,7 +110,9 @@ func (law *mapLaw) checkLog(s *sim, p *model.Partition, c *model.Copy) {
 		row := selectedRow.FindStringSubmatch(s.view())
 		// n stops at the beginning of a range, and the rows show how far that reaches.
 		isInRange := strings.ContainsAny(row[1], "LDo") && len(stops) > 0
-		if !stops[row[0]] && !isInRange {
+		// Bytes that yield no record have a row before the next record.
+		isInGap := strings.TrimSpace(row[2]) != ui.Itoa(f.At.From) && stops[selectedRow.FindString(s.keys("k").view())]
+		if !stops[row[0]] && !isInRange && !isInGap {
 			s.t.Errorf("%s: n does not reach %s at offset %d, in the row %q, but only %q", c.Dir, f.Code, f.At.From, row[0], lists.SortedKeys(stops))
 		}
 	}

@@ -39,7 +39,7 @@ type Event struct {
 	Position int64
 
 	end    int64 // the offset after a gap or a loss that this log holds, and else 0
-	until  int64 // the offset after damage or a loss, if that is known
+	until  int64 // the offset after damage, if that is known
 	length int64 // of damage, in bytes
 	epoch  int32
 	// isInRecords is set for damage that only the decoding of a batch shows.

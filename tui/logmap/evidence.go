@@ -31,8 +31,9 @@ type Evidence struct {
 	Limits    Limits
 	// Changes are those of the partition's leader, if the cluster's metadata are among the inputs.
 	Changes []kraft.Change
-	// Findings are those about this log.
+	// Findings are those about this log. IsJudged is set if they cover all that Analysed has.
 	Findings []*finding.Finding
+	IsJudged bool
 	Remote   RemotePart
 	// Truncations are those between the two copies of the log's broker. IsEarlier is set in the copy that has those records.
 	Truncations []model.Change
@@ -81,8 +82,11 @@ func (e *Evidence) anomalies() (events []Event) {
 	if e.Analysed == nil {
 		return nil
 	}
+	worst := e.worstFinding()
 	for _, a := range e.Analysed.Anomalies.Kept {
 		name, isFault := faultNames[a.Kind]
+		name.level = min(name.level, max(worst, narrate.LevelWarning))
+		isExcused := !worst.Fault() && !name.isNoBatch && a.Kind != anomaly.BadChecksum
 		switch {
 		case replica.IsGap(a) && !e.Compacted && e.Analysed.IsUnexplainedGap(a):
 			events = append(events, gapEvent(a.From, a.To, narrate.LevelWarning))
@@ -90,7 +94,7 @@ func (e *Evidence) anomalies() (events []Event) {
 			gap := gapEvent(a.From, a.To, narrate.LevelNote)
 			gap.Text += ", as after compaction"
 			events = append(events, gap)
-		case isFault && a.File == nil:
+		case isFault && a.File == nil && !isExcused:
 			events = append(events, damageEvent(name, a.Segment, span{a.Position, a.Position + a.Length}, span{a.From, a.To}))
 		}
 	}
@@ -117,7 +121,7 @@ func joined(losses []LostRange) (all []LostRange) {
 
 func (e *Evidence) losses() (events []Event) {
 	for _, l := range joined(e.Losses) {
-		event := Event{Kind: Loss, Level: narrate.LevelLoss, Offset: l.From, until: l.To, Text: "the leader lacks " + words.Offsets(l.From, l.To)}
+		event := Event{Kind: Loss, Level: narrate.LevelLoss, Offset: l.From, Text: "the leader lacks " + words.Offsets(l.From, l.To)}
 		switch {
 		case l.To < 0:
 			event.Text = fmt.Sprintf("the leader may lack records from offset %d on", l.From)

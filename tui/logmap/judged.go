@@ -45,7 +45,7 @@ func DescribeTruncation(x model.Change) (narrate.Level, string) {
 
 func (e *Evidence) truncations() (events []Event) {
 	for _, x := range e.Truncations {
-		event := Event{Kind: Truncation, Offset: x.From, until: x.To}
+		event := Event{Kind: Truncation, Offset: x.From}
 		event.Level, event.Text = DescribeTruncation(x)
 		if e.IsEarlier {
 			event.end = x.To
@@ -60,8 +60,8 @@ func (e *Evidence) HasTruncated(offset int64) bool {
 	return e.IsEarlier && slices.ContainsFunc(e.Truncations, func(x model.Change) bool { return x.From <= offset && offset < x.To })
 }
 
-// OffsetsOf returns the offsets at which the facts of a finding begin.
-func OffsetsOf(f *finding.Finding) (offsets []int64) {
+// offsetsOf returns the offsets at which the facts of a finding begin.
+func offsetsOf(f *finding.Finding) (offsets []int64) {
 	if f.At.From >= 0 {
 		offsets = append(offsets, f.At.From)
 	}
@@ -71,6 +71,18 @@ func OffsetsOf(f *finding.Finding) (offsets []int64) {
 		}
 	}
 	return lists.Distinct(offsets)
+}
+
+// worstFinding limits the level of the anomalies. The last batch in the copy of a running broker can be half written, for example,
+// and the findings then call it no damage.
+func (e *Evidence) worstFinding() (worst narrate.Level) {
+	if !e.IsJudged {
+		return narrate.LevelDamage
+	}
+	for _, f := range e.Findings {
+		worst = max(worst, narrate.LevelOf(f.Severity))
+	}
+	return worst
 }
 
 // reach returns the offsets that an event is about.
@@ -93,7 +105,7 @@ func (m *Map) addFindings(findings []*finding.Finding) {
 	lists.SortStableBy(worstFirst, func(f *finding.Finding) int { return -int(f.Severity) })
 	for _, f := range worstFirst {
 		level := narrate.LevelOf(f.Severity)
-		for _, offset := range OffsetsOf(f) {
+		for _, offset := range offsetsOf(f) {
 			if e := damage[offset]; e != nil { // Only the finding knows whether a torn end has cost records.
 				e.Level = max(e.Level, min(level, narrate.LevelDamage))
 			}

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
+	"kafsck/replica"
 	"kafsck/replica/visibility"
 	"kafsck/tui/batches"
 	"kafsck/tui/logmap"
@@ -60,6 +61,7 @@ func evidenceOf(log *source, p *model.Partition) *logmap.Evidence {
 // addJudgements adds what the analysis has concluded about one copy.
 func addJudgements(e *logmap.Evidence, p *model.Partition, c *model.Copy) {
 	e.Findings = state.FindingsOf(p, c)
+	e.IsJudged = c.State == replica.Live && !c.Extra
 	e.Remote = logmap.RemotePart{Span: p.RemotePartOf(c).Span, IsProved: p.ExtentOf(c).Remote.IsProved()}
 	e.Truncations = state.Truncations(p, c)
 	e.IsEarlier = c.IsEarlier
