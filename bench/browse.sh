@@ -36,6 +36,8 @@ rm "$work"/noindex/broker-1/t-0/*.{index,timeindex}
 "$work/gen" -out "$work/small" -bytes 65536 -brokers 1
 "$work/gen" -out "$work/sparse" -bytes "$sparse" -batch $((128 << 10)) -brokers 1 -sparse
 "$work/gen" -out "$work/indexed" -bytes $((sparse / 10)) -segments 10 -batch $((64 << 10)) -brokers 1 -sparse -indexed 12
+"$work/gen" -out "$work/epochs" -batch 0 -count 10000 -epochs -brokers 1
+"$work/gen" -out "$work/lost" -batch 0 -count 20000 -damage 10
 ls -l "$work/many/broker-1/t-0" >"$work/listing"
 log=$work/large/broker-1/t-0/00000000000000000000.log
 end=$(sed -n 's/^t 0 //p' "$work/large/broker-1/replication-offset-checkpoint")
@@ -59,6 +61,10 @@ measure "ls | less, many segments" -runs "$runs" first sh -c "ls -l '$work/many/
 measure "jump with index" -runs "$runs" -end "$end" jump "$kafsck" "$work/large"
 measure "jump without index" -runs "$runs" -end "$end" jump "$kafsck" "$work/noindex"
 measure "key to frame, scanning" -runs 600 keys "$kafsck" "$work/sparse"
+moves='j j j j j j ) ) ( G k k g'
+measure "keys, 2,000 lost ranges" -data "r $moves n n c" press "$kafsck" --leader t-0=1 "$work/lost"
+measure "keys, 10,000 epochs" -data "r $moves c" press "$kafsck" "$work/epochs"
+measure "keys, many segments" -data "r $moves c k G g" press "$kafsck" "$work/many"
 measure "scrolled, MiB" scroll "$kafsck" "$work/sparse"
 measure "record list, KiB read" -runs "$runs" -end "$indexed_end" list "$kafsck" "$work/indexed"
 measure "search" -runs 5 search "$kafsck" "$work/large"
@@ -81,6 +87,9 @@ awk -F '\t' '
 		below("jump with index", median["jump with index"], 50, "median")
 		below("jump without index", largest["jump without index"], 1000, "largest")
 		below("key to frame, scanning", high["key to frame, scanning"], 16, "99th")
+		below("keys, 2,000 lost ranges", largest["keys, 2,000 lost ranges"], 50, "largest")
+		below("keys, 10,000 epochs", largest["keys, 10,000 epochs"], 50, "largest")
+		below("keys, many segments", largest["keys, many segments"], 50, "largest")
 		below("scrolled, MiB", largest["scrolled, MiB"], 256, "resident")
 		below("record list, KiB read", largest["record list, KiB read"], 1024, "largest")
 		above("search key, % of dump", 80)

@@ -10,6 +10,7 @@
 //	browse … exit PROGRAM [ARGUMENT...]         from exec to exit, without a terminal
 //	browse … jump -end OFFSET KAFSCK DIR        :goto of random offsets in t-0's first log
 //	browse … keys KAFSCK DIR                    keys while all batches of a log are scanned
+//	browse … -data KEYS press KAFSCK ARGUMENT...  each of the keys, once the logs are verified
 //	browse … scroll KAFSCK DIR                  memory after a log was scrolled end to end
 //	browse … list -end OFFSET KAFSCK DIR        KiB read to open the records at random offsets
 //	browse … search KAFSCK DIR                  speed against dump --where, keys, and memory
@@ -46,10 +47,10 @@ func main() {
 	flag.Parse()
 	args := flag.Args()
 	if b.table == "" || len(args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: browse -table FILE -label TEXT first|exit|jump|keys|scroll|list|search|find PROGRAM [ARGUMENT...]")
+		fmt.Fprintln(os.Stderr, "usage: browse -table FILE -label TEXT first|exit|jump|keys|press|scroll|list|search|find PROGRAM [ARGUMENT...]")
 		os.Exit(64)
 	}
-	run := map[string]func([]string) error{"first": b.first, "exit": b.exit, "jump": b.jump, "keys": b.keys, "scroll": b.scroll, "list": b.list, "search": b.search, "find": b.find}[args[0]]
+	run := map[string]func([]string) error{"first": b.first, "exit": b.exit, "jump": b.jump, "keys": b.keys, "press": b.press, "scroll": b.scroll, "list": b.list, "search": b.search, "find": b.find}[args[0]]
 	err := errors.New("nothing of that name is measured")
 	if run != nil {
 		err = run(args[1:])

@@ -6,7 +6,7 @@
 // It shares no code with the decoders that are measured.
 //
 //	gen -out DIR [-bytes 1073741824] [-batch 16384] [-record 256] [-codec none|lz4|zstd]
-//	    [-brokers 2] [-segments 1] [-sparse [-indexed 0]] [-events [-note TEXT]] [-count N]
+//	    [-brokers 2] [-segments 1] [-sparse [-indexed 0]] [-events [-note TEXT]] [-count N] [-epochs] [-damage 0]
 //
 // With -cluster it writes three brokers with many partitions of -bytes each and the
 // cluster's metadata instead, see writeCluster.
@@ -45,6 +45,8 @@ func main() {
 	flag.StringVar(&o.note, "note", "", "the note of nearly every event, as the content of a JSON string")
 	flag.BoolVar(&o.events, "events", false, "records with a text key, a JSON object and a header, instead of values of -record bytes")
 	flag.Int64Var(&o.count, "count", math.MaxInt64, "end a segment once it has so many records")
+	flag.BoolVar(&o.epochs, "epochs", false, "begin a leader epoch with each batch")
+	flag.IntVar(&o.damage, "damage", 0, "flip a bit in one of so many batches on broker 1")
 	flag.Parse()
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "gen:", err)
@@ -62,6 +64,9 @@ type options struct {
 	sparse, events          bool
 	indexed                 int
 	cluster, metadata       int
+	epochs                  bool
+	damage                  int
+	isDamaged               bool // this copy gets the damage
 }
 
 func run(o options) error {
@@ -94,6 +99,12 @@ func run(o options) error {
 	}
 	if err := copyFiles(filepath.Join(first, "t-0"), filepath.Join(second, "t-0")); err != nil {
 		return err
+	}
+	if o.damage > 0 { // The same seed gives the same batches again.
+		o.isDamaged = true
+		if _, err := writePartition(filepath.Join(first, "t-0"), o); err != nil {
+			return err
+		}
 	}
 	return writeBroker(second, 2, end)
 }
@@ -131,6 +142,12 @@ func writePartition(dir string, o options) (int64, error) {
 			return 0, err
 		}
 	}
+	if o.epochs {
+		text := fmt.Sprintf("0\n%d\n%s", l.batches, l.epochLines)
+		if err := os.WriteFile(filepath.Join(dir, "leader-epoch-checkpoint"), []byte(text), 0o644); err != nil {
+			return 0, err
+		}
+	}
 	return l.offset, os.WriteFile(filepath.Join(dir, fmt.Sprintf("%020d.snapshot", l.offset)), emptySnapshot(), 0o644)
 }
 
@@ -147,6 +164,20 @@ func emptySnapshot() []byte {
 type log struct {
 	random            *rand.Rand
 	offset, timestamp int64
+	batches           int
+	epochLines        []byte
+}
+
+// vary gives the next batch its own epoch or its damage, if the options ask for that. No CRC covers the epoch.
+func (l *log) vary(batch []byte, o options) {
+	if o.epochs {
+		binary.BigEndian.PutUint32(batch[12:], uint32(l.batches))
+		l.epochLines = fmt.Appendf(l.epochLines, "%d %d\n", l.batches, l.offset)
+	}
+	if o.isDamaged && l.batches%o.damage == o.damage/2 {
+		batch[len(batch)-3] ^= 1
+	}
+	l.batches++
 }
 
 // indexInterval is index.interval.bytes: an entry before the first batch that follows
@@ -172,6 +203,7 @@ func (l *log) writeSegment(dir string, o options) error {
 		if position+int64(len(b.bytes)) > o.bytes {
 			break
 		}
+		l.vary(b.bytes, o)
 		if _, err := w.Write(b.bytes); err != nil {
 			return err
 		}
