@@ -61,10 +61,10 @@ measure "ls | less, many segments" -runs "$runs" first sh -c "ls -l '$work/many/
 measure "jump with index" -runs "$runs" -end "$end" jump "$kafsck" "$work/large"
 measure "jump without index" -runs "$runs" -end "$end" jump "$kafsck" "$work/noindex"
 measure "key to frame, scanning" -runs 600 keys "$kafsck" "$work/sparse"
-moves='j j j j j j ) ) ( G k k g'
+moves='j j j j j j ) ) k k G k g'
 measure "keys, 2,000 lost ranges" -data "r $moves n n c" press "$kafsck" --leader t-0=1 "$work/lost"
 measure "keys, 10,000 epochs" -data "r $moves c" press "$kafsck" "$work/epochs"
-measure "keys, many segments" -data "r $moves c k G g" press "$kafsck" "$work/many"
+measure "keys, many segments" -data "r $moves c j G g" press "$kafsck" "$work/many"
 measure "scrolled, MiB" scroll "$kafsck" "$work/sparse"
 measure "record list, KiB read" -runs "$runs" -end "$indexed_end" list "$kafsck" "$work/indexed"
 measure "search" -runs 5 search "$kafsck" "$work/large"
