@@ -185,14 +185,13 @@ func compareEpochs(ctx context.Context, p *model.Partition, c *model.Copy) (*epo
 
 // buildRows creates one row for each epoch that occurs in the batches, the file or the plan.
 func (t *epochComparison) buildRows(e *model.CopyEpochs) {
+	rowOf := map[int32]int{}
 	at := func(n int32) *epochRow {
-		for i := range t.rows {
-			if t.rows[i].epoch == n {
-				return &t.rows[i]
-			}
+		if _, exists := rowOf[n]; !exists {
+			rowOf[n] = len(t.rows)
+			t.rows = append(t.rows, epochRow{epoch: n})
 		}
-		t.rows = append(t.rows, epochRow{epoch: n})
-		return &t.rows[len(t.rows)-1]
+		return &t.rows[rowOf[n]]
 	}
 	for _, r := range e.Ranges {
 		if x := at(r.Epoch); r.InBatches {

@@ -16,8 +16,8 @@ import (
 )
 
 // lanesOf returns one bar for each copy of a partition.
-func lanesOf(p *model.Partition, class verdict.Class) []lane {
-	lanes := make([]lane, len(p.Copies))
+func lanesOf(p *model.Partition) []lane {
+	lanes, class := make([]lane, len(p.Copies)), new(verdict.Case).Add(p).Class
 	for i, c := range p.Copies {
 		l := &lanes[i]
 		l.label, l.status = state.CopyLabel(p, c), state.StatusOf(p, class, c)

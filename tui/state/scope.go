@@ -101,14 +101,6 @@ func (w *Session) DescribeMissing(s Scope) string {
 	return phrase + " (" + lost.Lost().Cell() + " lost, " + atRisk.Lost().Cell() + " at risk)"
 }
 
-// ClassOf returns the class of an analysed partition. It judges the partition again only if the summary is from another reading.
-func (w *Session) ClassOf(index int, p *model.Partition) verdict.Class {
-	if s := w.Summaries[index]; s != nil && s.Unread == UnreadBytes(p) {
-		return s.Class
-	}
-	return new(verdict.Case).Add(p).Class
-}
-
 // SummaryOf returns the summary of a partition, or nil if no screen has analysed it yet.
 func (w *Session) SummaryOf(index int) *Summary {
 	if s := w.Summaries[index]; s != nil {
