@@ -39,6 +39,7 @@ var clientsGroups = []group{
 	}},
 	{"what blocks a group", "topics.StopCause", []entry{
 		{"damaged-batch", "A batch cannot be read, so the consumer fails there until the group's offset is reset past the batch."},
+		{"damaged-index", "The position is looked up through a damaged .index entry, so the consumer fails or skips the rest of the segment."},
 		{"hanging-transaction", "A transaction hangs, so a read_committed consumer waits at its first record."},
 		{"coordinator-load", "The group's partition of __consumer_offsets has a batch or record that its coordinator may fail to load."},
 		{"under-min-isr", "The partition has fewer in-sync replicas than min.insync.replicas, so its high watermark does not advance."},
