@@ -99,11 +99,11 @@ func TestNoCrashWhileAnInSyncReplicaSurvives(t *testing.T) {
 	}
 }
 
-func TestCrashOfTheOnlyReplicaSetsNoExitBit(t *testing.T) {
+func TestCrashOfTheOnlyReplicaIsUndetermined(t *testing.T) {
 	crashes := 0
 	for name, p := range stories(t, incident.Options{}, below(fixture.Tree(t, "cleaner-swap"), "stage-c")) {
 		crashes += len(p.Crashes)
-		if status := (verdict.Question{LossOnly: true}).Of(p).Status; status != 0 {
+		if status := (verdict.Question{LossOnly: true}).Of(p).Status; status != verdict.StatusOf(false, len(p.Crashes) > 0) {
 			t.Errorf("%s: status %d, crashes %+v", name, status, p.Crashes)
 		}
 	}

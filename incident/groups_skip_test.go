@@ -39,7 +39,8 @@ func TestWhatAGroupSkipsOrReadsTwice(t *testing.T) {
 	}{
 		{"stopped before the fork", []commit{{15, 0}}, nil, nil, "in-log"},
 		{"stopped after the fork", []commit{{35, 0}}, nil, nil, "replaced, client-decides 20–35, reset 20"},
-		{"its client went back", []commit{{35, 0}}, nil, []commit{{45, 2}}, "in-log, read lost 20–35"},
+		{"its client went back", []commit{{35, 0}}, nil, []commit{{30, 2}, {45, 2}}, "in-log, read lost 20–35"},
+		{"no commit shows that its client went back", []commit{{35, 0}}, nil, []commit{{45, 2}}, "in-log, read lost 20–35, may-have-skipped 20–35, reset 20"},
 		{"went on without an epoch", []commit{{35, 0}}, nil, []commit{{45, -1}}, "in-log, read lost 20–35, may-have-skipped 20–35, reset 20"},
 		{"was reset and read on", []commit{{35, 0}}, nil, []commit{{20, -1}, {45, -1}}, "in-log, read lost 20–35"},
 		{"its later commits were lost", []commit{{5, 0}}, []commit{{35, 0}}, nil, "in-log, read lost 20–35, again to 20"},

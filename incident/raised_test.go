@@ -23,7 +23,6 @@ var raisedElsewhere = map[finding.Code]string{
 	"log-of-other-cluster":           "cli/testdata/script/other-cluster.txtar",
 	"missed-marker":                  "cli/testdata/script/missed.txtar",
 	"deletion-undone":                "internal/historytest.TestUndoneDeletionOfATieredLogIsNamed",
-	"log-start-outdated":             "cli.TestOutdatedLogStartIsLowered",
 	"log-starts-differ":              "incident.TestReplicasMayBeginApartOnlyIfKafkaExplainsIt",
 	"embedded-batch":                 "incident/check.TestEmbeddedBatch",
 	"epoch-file-lacks-remote":        "cli.TestShortCheckpointOfTieredLog",
