@@ -301,7 +301,7 @@ func (x *terminal) alive() bool {
 // testQuit: q ends the program from any screen, with the terminal as it was: no other
 // screen, a cursor, lines and echo.
 func (lab *browserLab) testQuit(t *testing.T) {
-	for _, keys := range [][]string{{}, {"Enter"}, {"Enter", "L"}, {"?"}} {
+	for _, keys := range [][]string{{}, {"Enter"}, {"Enter", "L"}, {"?", "q"}} {
 		t.Run(strings.Join(append(keys, "q"), " "), func(t *testing.T) {
 			t.Parallel()
 			x := lab.start(t, 80, 24, "sh", "-c", `"$@"; echo "exit code $?"; stty -a; exec sleep 600`, "sh", lab.kafsck, "tui", "unclean-election/stage-b")
