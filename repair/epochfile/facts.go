@@ -41,6 +41,8 @@ type facts struct {
 	fromFile    epoch.Cache           // if useFile: the file as Kafka loads it, cut at line (if below the log end) but not at the log end
 }
 
+const firstSegment = "base offset of the first segment"
+
 // FileDenied reports whether kafsck has no permission to read a copy or its leader-epoch-checkpoint.
 func FileDenied(c *model.Copy) bool {
 	if c.Err != nil {
@@ -56,7 +58,7 @@ func newFacts(read *logread.Reader, p *model.Partition, c *model.Copy, useFile b
 		return nil
 	}
 	l := c.Log
-	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSource: "base offset of the first segment"}
+	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSource: firstSegment}
 	file := f.file
 	if file == nil && l.Partition.EpochsFile != nil {
 		read.Check(fmt.Errorf("%s: %w", l.Partition.EpochsFile.Path, l.Partition.EpochsFile.Err))
@@ -68,6 +70,11 @@ func newFacts(read *logread.Reader, p *model.Partition, c *model.Copy, useFile b
 	x := p.ExtentOf(c)
 	if v, ok := LogStart(l.Partition); ok {
 		f.applyLogStart(v, x.Line.IsProved())
+	}
+	// An entry below the first segment would claim that segments have been removed by hand.
+	if !x.Remote.IsPossible() && f.start < x.Local {
+		f.start = x.Local
+		f.startSource = firstSegment
 	}
 	f.useFile = useFile && file != nil && file.Malformed == nil
 	if f.useFile {
