@@ -45,6 +45,23 @@ func TestAConfirmedDeletionMendsTheEpochFile(t *testing.T) {
 	}
 }
 
+func TestARebuiltEpochFileDoesNotBeginBelowTheSegments(t *testing.T) {
+	node := fixture.Unpack(t, "everyday/data")
+	write(t, filepath.Join(node, startsName), "0\n1\npurged 0 15\n")
+	write(t, filepath.Join(node, "purged-0/leader-epoch-checkpoint"), "junk")
+	expectProse(t, "repair --yes", node, 0, "0@120")
+	expectProse(t, "", node, 0, "!removed by hand")
+}
+
+func TestAllVerbsDoubtRemovedOldestSegments(t *testing.T) {
+	before := fixture.Unpack(t, "everyday/data")
+	after := scene{t, fixture.Unpack(t, "everyday/data")}
+	after.remove("orders-0/00000000000000000000.*")
+	after.expect("", 2, "^DO NOT START", "Add the oldest segments")
+	after.expect("repair --yes", 2, "Add the oldest segments", "!Start broker")
+	after.expect("diff "+before, 3, "^DIFFER", "!only ordinary")
+}
+
 func TestDifferentStartsGetBothRemedies(t *testing.T) {
 	disks := fixture.Unpack(t, stoppedCluster)
 	write(t, filepath.Join(disks, "broker-2", startsName), withWrongStart)

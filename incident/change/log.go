@@ -82,7 +82,7 @@ func (j *judge) addExpired(before, after *model.Copy, to int64) (err error) {
 		return nil
 	}
 	expired := []replica.Span{{From: from, To: to}}
-	for _, s := range spans.Clip([]replica.Span{j.p.UnexcusedOf(after)}, from, to) {
+	for _, s := range spans.Clip(j.unexplained(after), from, to) {
 		err = j.addRange(model.ChangeOldestGone, before, s.From, s.To)
 		expired = spans.Remove(expired, s.From, s.To)
 	}
@@ -93,6 +93,16 @@ func (j *judge) addExpired(before, after *model.Copy, to int64) (err error) {
 		err = errors.Join(err, j.addRange(model.ChangeExpired, before, s.From, s.To))
 	}
 	return err
+}
+
+// unexplained returns the oldest offsets that a copy lacks without a sign of retention or of a deletion.
+func (j *judge) unexplained(c *model.Copy) []replica.Span {
+	for _, u := range j.p.Undetermined {
+		if u.IsOldest && u.Broker == c.Broker {
+			return []replica.Span{{From: u.From, To: u.To}}
+		}
+	}
+	return []replica.Span{j.p.UnexcusedOf(c)}
 }
 
 // addCleaned enters the records that the cleaner has removed from the offsets that both logs have.

@@ -158,7 +158,7 @@ func (x *InPlace) Steps(waiting []*plan.Action) steps.List {
 	case len(r.Planned.Plan.SkippedLogs()) > 0:
 		r.list = forSkippedLogs(r.Planned.Plan, r.Paths)
 	case r.adoptOtherCluster(), x.rebuildFirst(r), r.correctFinding(decision.Finding):
-	case r.holdForMissing():
+	case r.holdForMissing(), r.Metadata.OnlyNode && r.addOldestSegments():
 	case !x.startOwn(r):
 		if x.Done == nil && x.Rest == "" && !r.rejoinsAlone() {
 			s := x.State
