@@ -11,7 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from measure import Run, spawn
+from measure import Run, build_generator, spawn
 
 PARTITION = "orders.t000-0"
 Command = list[str | Path]
@@ -19,7 +19,7 @@ Command = list[str | Path]
 
 def generate(data: Path, shape: str, size: int) -> Path:
     if not (data / shape).exists():
-        subprocess.run(["go", "run", Path(__file__).with_name("gen.go"), "-shape", shape, "-n", str(size), "-incident", "-out", data / shape], check=True)
+        subprocess.run([build_generator(data), "-shape", shape, "-n", str(size), "-incident", "-out", data / shape], check=True)
     return (data / shape).resolve()
 
 

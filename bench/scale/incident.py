@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from measure import MAX_REREAD, MAX_RSS_MIB, Run, spawn
+from measure import MAX_REREAD, MAX_RSS_MIB, Run, build_generator, spawn
 from powercut import evict
 
 TIMEOUT = 3600  # seconds
@@ -115,7 +115,7 @@ class Incident:
 
 
 def benchmark(args: argparse.Namespace, work: Path) -> int:
-    subprocess.run(["go", "build", "-o", work / "gen", "gen.go"], cwd=Path(__file__).resolve().parent, check=True)
+    build_generator(work)
     print("| incident | step | CPU s | RSS MiB | read/input |\n" + "|---" * 5 + "|")
     closings = ["close with a receipt", "close without a receipt"]
     limits: list[tuple[str, float, float]] = []

@@ -11,7 +11,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from measure import Run, spawn
+from measure import Run, build_generator, spawn
 
 from incident import BATCH_RECORDS, FOLDER, TIMEOUT, Incident
 
@@ -96,7 +96,7 @@ def includes(new: object, old: object) -> bool:
 
 
 def benchmark(args: argparse.Namespace, work: Path) -> int:
-    subprocess.run(["go", "build", "-o", work / "gen", "gen.go"], cwd=Path(__file__).resolve().parent, check=True)
+    build_generator(work)
     data = Incident(args.binary, work, "r", args.records)
     data.dir.mkdir()
     data.generate("")

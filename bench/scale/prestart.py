@@ -11,7 +11,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from measure import Run, spawn
+from measure import Run, build_generator, spawn
 
 MAX_CPU_SHARE, MAX_COPY_RATIO, MAX_RSS_MIB = 0.1, 2, 128
 MAX_CLONE_RATIO = 0.1
@@ -23,7 +23,7 @@ RESTART_ROUNDS = 3
 
 
 def generate(work: Path, shape: str, size: int) -> Path:
-    subprocess.run(["go", "run", Path(__file__).with_name("gen.go"), "-shape", shape, "-n", str(size), "-only", "1", "-out", work / shape], check=True)
+    subprocess.run([build_generator(work), "-shape", shape, "-n", str(size), "-only", "1", "-out", work / shape], check=True)
     return next((work / shape).glob("**/meta.properties")).parent
 
 

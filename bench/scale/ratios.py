@@ -8,10 +8,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from measure import FULL, Run, generate, run, spawn
+from measure import Run, generate, run, spawn
 
 TIMEOUT = 1800  # seconds
 ONE_PARTITION = "diff --partition orders.t000-0"
+SIZES = {"a": 4000, "b": 5_000_000, "c": 3_000_000, "d": 1_000_000, "e": 1_200_000, "f": 1000}
 # shape: command, yardstick, highest ratio
 GOALS: dict[str, list[tuple[str, str, float]]] = {
     "a": [("triage", "bare", 1.5), ("repair plan", "triage", 3)],
@@ -47,7 +48,7 @@ def compare(args: argparse.Namespace, work: Path) -> int:
         subprocess.run(["go", "build", "-o", work / program, source], cwd=Path(__file__).resolve().parents[1], check=True)
     missed = False
     for shape in args.shape or GOALS:
-        data, size = generate(work, shape, 10 * FULL[shape][0], 1)
+        data, size = generate(work, shape, SIZES[shape], 1)
         goals = [goal for goal in GOALS[shape] if args.old or not goal[1].startswith("old ")]
         # The first read of new files is slow, so the short runs take turns and the best one counts.
         rounds = [{name: cpu_of(name, args, data, size) for name in ("bare", "triage")} for _ in range(3)]
