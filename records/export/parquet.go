@@ -87,6 +87,9 @@ const (
 	groupRows  = 64_000
 )
 
+// payloadColumns get no smallest and largest value, because the file and the writer would hold both of those whole.
+var payloadColumns = [][]string{{"key"}, {"value"}, {"decodedKey"}, {"decodedValue"}, {"headers", "list", "element", "value"}}
+
 // Parquet writes records as a Parquet file.
 type Parquet struct {
 	w      rowWriter
@@ -115,11 +118,12 @@ func NewParquet(out io.Writer, made string, redact bool) *Parquet {
 		parquet.Compression(&parquet.Snappy),
 		parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain), // fastparquet and older Spark lack the library's default.
 		parquet.PageBufferSize(1 << 20),
-		parquet.SkipPageBounds("value"), parquet.SkipPageBounds("key"),
-		parquet.SkipPageBounds("decodedValue"), parquet.SkipPageBounds("decodedKey"),
 		parquet.KeyValueMetadata("kafsck.version", made),
 		parquet.KeyValueMetadata("kafsck.schema", "1"),
 		parquet.KeyValueMetadata("pandas", pandasTypes),
+	}
+	for _, column := range payloadColumns {
+		options = append(options, parquet.SkipPageBounds(column...), parquet.SkipPageStatistics(column...))
 	}
 	if redact {
 		w := parquet.NewGenericWriter[redactedRow](out, append(options, parquet.KeyValueMetadata(redactedKey, "true"))...)
