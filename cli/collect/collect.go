@@ -220,8 +220,11 @@ func (x *collection) run(j *job) {
 		}
 		return later
 	}
-	if later := relist(); j.isMetadata() || !s.sameFiles(later) {
-		s = later
+	// A directory that no broker is known to use is listed again only after the read, which shows any change too.
+	if j.dir.Live || j.isMetadata() {
+		if later := relist(); j.isMetadata() || !s.sameFiles(later) {
+			s = later
+		}
 	}
 	for attempt := 1; !s.gone; attempt++ {
 		describe := x.describe

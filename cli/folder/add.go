@@ -76,6 +76,10 @@ func Add(name string, paths []string, c Command) (*Run, error) {
 	if err := f.addRound(source, bundles); err != nil {
 		return nil, err
 	}
+	if len(bundles) == 0 {
+		c.opened = &openedDirs{source.Outside, inc}
+		defer func() { *c.opened = openedDirs{} }() // the run outlives inc
+	}
 	if err := f.Verify(c); err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func (r *Run) lacksKeptRecords(inc *incident.Incident) bool {
 	if err != nil {
 		return true // opening them as the inputs reports the error
 	}
-	defer bundles.Case.Close()
+	defer r.command.release(bundles)
 	return !lackedBy(bundles, lacked).Has(lacked)
 }
 

@@ -42,7 +42,7 @@ func (r *Run) openNewest() (*incident.Incident, error) {
 		return inc, err
 	}
 	if err := r.verifyCluster(inc, r.Inputs); err != nil {
-		inc.Case.Close()
+		r.command.release(inc)
 		return nil, err
 	}
 	kept := round.keptBundles()
@@ -70,7 +70,7 @@ func (r *Run) openNewest() (*incident.Incident, error) {
 	default:
 		return inc, nil
 	}
-	inc.Case.Close()
+	r.command.release(inc)
 	return r.command.peek(r.Inputs)
 }
 

@@ -66,7 +66,7 @@ func (r *Run) scopeReleasedAnswers() {
 		}
 		s.Round = last.number
 		s.Scope = scopeOf(context.Background(), &s, inc, rounds, false)
-		inc.Case.Close()
+		r.command.release(inc)
 		scoped = append(scoped, s)
 	}
 	known := slices.Concat(r.Statements, scoped)

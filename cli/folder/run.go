@@ -1,8 +1,11 @@
 package folder
 
 import (
+	"slices"
+
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
+	"kafsck/format/archive"
 	"kafsck/format/incidentdir"
 	"kafsck/incident"
 	"kafsck/internal/exit"
@@ -19,10 +22,35 @@ type Command struct {
 	Brokers []logdir.BrokerID
 	// IsVerdict is set for kafsck PATH, and Closes for its --close.
 	IsVerdict, Closes bool
+
+	opened *openedDirs // nil outside Add
+}
+
+// openedDirs are the directories that Add has open. They become a round, whose checks would otherwise list them twice more.
+type openedDirs struct {
+	realPaths []string
+	inc       *incident.Incident
+}
+
+func (o *openedDirs) are(paths []string) bool {
+	return o != nil && o.inc != nil && slices.EqualFunc(paths, o.realPaths, func(path, want string) bool {
+		host, err := archive.RealPath(path)
+		return err == nil && host == want
+	})
+}
+
+// release ends the use of a result of peek.
+func (c Command) release(inc *incident.Incident) {
+	if c.opened == nil || c.opened.inc != inc {
+		inc.Case.Close()
+	}
 }
 
 // peek opens inputs for their metadata, without reporting anything. The command does that when it reads them itself.
 func (c Command) peek(paths []string) (*incident.Incident, error) {
+	if c.opened.are(paths) {
+		return c.opened.inc, nil
+	}
 	found, err := logdir.Discover(paths, logdir.Options{BrokerIDs: c.Brokers, Opener: c.App.Opener})
 	if err != nil {
 		found.Close()
@@ -82,7 +110,7 @@ func (f *Folder) enter(c Command, repeats bool) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer inc.Case.Close()
+	defer c.release(inc)
 	r.Moment = MomentOf(inc)
 	r.scopeReleasedAnswers()
 	r.mergeStatements(inc, repeats)

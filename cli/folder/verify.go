@@ -174,7 +174,7 @@ func (f *Folder) canKeepAgain(r *Round, faulty []string, c Command) bool {
 	if err != nil {
 		return false
 	}
-	defer inc.Case.Close()
+	defer c.release(inc)
 	return digestOf(inc) == r.Digest
 }
 
@@ -201,7 +201,7 @@ func (f *Folder) identify(r *Round, c Command) error {
 	if err != nil {
 		return err
 	}
-	defer inc.Case.Close()
+	defer c.release(inc)
 	r.describe(inc)
 	if err := f.verifyCluster(inc, r.Paths()); err != nil {
 		return err
