@@ -2,11 +2,11 @@ package broker
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
 	"kafsck/epoch"
 	"kafsck/format/checkpoint"
+	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
@@ -160,8 +160,9 @@ func (c *epochCache) changes(p *logdir.Partition) string {
 func missing(a, b []epoch.Entry) string {
 	var names []string
 	n := 0
+	inB := lists.SetOf(b)
 	for _, e := range a {
-		if slices.Contains(b, e) {
+		if inB[e] {
 			continue
 		}
 		if n++; n <= 3 {

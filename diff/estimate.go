@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/format/bundle"
+	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/block"
@@ -141,7 +142,8 @@ func hidesFork(a, b Content) bool {
 func forks(a, b Content) (out []replica.Span) {
 	theirs := epochBounds(b)
 	for _, x := range epochBounds(a) {
-		for _, y := range theirs {
+		theirs = lists.From(theirs, x.From+1, func(y *epochBound) int64 { return y.To })
+		for _, y := range lists.Through(theirs, x.To-1, func(y *epochBound) int64 { return y.From }) {
 			s := replica.Span{From: max(x.From, y.From), To: min(x.To, y.To)}
 			known := min(x.lowest, y.lowest) >= 0
 			disjoint := x.highest < y.lowest || y.highest < x.lowest
@@ -172,10 +174,8 @@ func epochBounds(c Content) (out []epochBound) {
 	}
 	previous := int32(0)
 	addCleaned := func(to int64, next int32) {
-		for _, e := range cache {
-			if at < e.StartOffset && e.StartOffset < to {
-				add(e.StartOffset, max(previous, cache.EpochFor(at)), next)
-			}
+		for _, e := range cache.StartingIn(at+1, to) {
+			add(e.StartOffset, max(previous, cache.EpochFor(at)), next)
 		}
 		add(to, max(previous, cache.EpochFor(at)), next)
 	}

@@ -83,7 +83,19 @@ func (c Cache) EndOffsetFor(requested int32, logEnd int64) (epoch int32, end int
 // EpochFor returns the epoch of the last entry that starts at or below offset,
 // or -1 when offset lies before the first entry.
 func (c Cache) EpochFor(offset int64) int32 {
-	return lists.Through(c, offset, func(e *Entry) int64 { return e.StartOffset }).Latest()
+	return lists.Through(c, offset, startOffsetOf).Latest()
+}
+
+// StartingIn returns the entries that start in [from, to).
+func (c Cache) StartingIn(from, to int64) Cache { return lists.Between(c, from, to-1, startOffsetOf) }
+
+// StartOf returns the offset at which epoch e starts.
+func (c Cache) StartOf(e int32) (start int64, found bool) {
+	i, found := search(c, e)
+	if !found {
+		return 0, false
+	}
+	return c[i].StartOffset, true
 }
 
 // EpochAfter returns the first epoch above e, or -1.
@@ -125,7 +137,16 @@ func (c Cache) TruncateFromStart(start int64) Cache {
 // negative start cuts nothing off the beginning.
 func (c Cache) EntriesInRange(start, end int64) Cache {
 	if start >= 0 {
+		first := max(len(lists.Through(c, start, startOffsetOf))-1, 0)
+		c = c[first:]
+	}
+	if end >= 0 {
+		c = lists.Through(c, end-1, startOffsetOf)
+	}
+	if start >= 0 {
 		c = c.TruncateFromStart(start)
 	}
 	return c.TruncateFromEnd(end)
 }
+
+func startOffsetOf(e *Entry) int64 { return e.StartOffset }

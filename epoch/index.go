@@ -70,6 +70,28 @@ func (x *Index) FirstFrom(e int32) int {
 	return i
 }
 
+// HighestBefore returns the highest epoch <= limit that begins below an offset, or -1.
+func (x *Index) HighestBefore(offset int64, limit int32) int32 {
+	highest := int32(-1)
+	end, _ := slices.BinarySearch(x.minFrom, offset)
+	for i := end - 1; i >= 0 && x.maxEpoch[i] > highest; i-- {
+		if r := x.batches[i]; r.From < offset && r.Epoch <= limit {
+			highest = max(highest, r.Epoch)
+		}
+	}
+	return highest
+}
+
+// HighestNotIn returns the highest epoch above e that other lacks, or else e.
+func (x *Index) HighestNotIn(other *Index, e int32) int32 {
+	for own := x.Latest(); own > e; own = x.starts.Before(own) {
+		if !other.Has(own) {
+			return own
+		}
+	}
+	return e
+}
+
 // StartsWith returns where the epochs begin, by the batches and by the entries of a checkpoint.
 func (x *Index) StartsWith(c Cache) Starts {
 	entries := slices.Concat(x.starts.entries, c)
@@ -125,3 +147,9 @@ func (s Starts) Has(e int32) bool {
 
 // Latest returns the highest epoch, or -1.
 func (s Starts) Latest() int32 { return max(Cache(s.entries).Latest(), -1) }
+
+// Before returns the highest epoch below e, or -1.
+func (s Starts) Before(e int32) int32 {
+	i, _ := search(s.entries, e)
+	return Starts{s.entries[:i]}.Latest()
+}

@@ -22,7 +22,7 @@ func (inc *Incident) logEnds(ctx context.Context) iter.Seq[*model.Partition] {
 			p, _ := sub.prepare(ctx, g, nil)
 			p.Work.Expect(0)
 			for c := range p.ReadableCopies {
-				c.Log.Fingerprint.Coarsen()
+				c.Log.Coarsen()
 				c.Log.Release()
 			}
 			if ctx.Err() != nil || !yield(p) {

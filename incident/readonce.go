@@ -78,7 +78,7 @@ func evidenceOf(p *model.Partition) *model.Partition {
 		if c.Err != nil {
 			e.Errors = append(e.Errors, model.FailedRead(c.Dir, c.Err))
 		} else {
-			c.Log.Fingerprint.Coarsen()
+			c.Log.Coarsen()
 		}
 	}
 	return &e
@@ -110,7 +110,7 @@ func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, 
 	p, ready := sub.prepare(ctx, g, tap)
 	sub.conclude(ctx, p, ready)
 	for c := range p.ReadableCopies {
-		c.Log.Fingerprint.Coarsen()
+		c.Log.Coarsen()
 	}
 	return p
 }

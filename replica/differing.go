@@ -137,21 +137,6 @@ func (l *Log) stretches() []bundle.Stretch {
 	return list
 }
 
-// TimesAround returns a lower and an upper bound for the largest timestamp below an offset. A bound is -1 if
-// there is no batch to take it from.
-func (l *Log) TimesAround(offset int64) (atLeast, atMost int64) {
-	atLeast, atMost = -1, -1
-	for _, s := range l.stretches() {
-		if s.To <= offset {
-			atLeast = max(atLeast, s.MaxTimestampMs)
-		}
-		if s.From < offset {
-			atMost = max(atMost, s.MaxTimestampMs)
-		}
-	}
-	return atLeast, atMost
-}
-
 // finest yields the offsets of a span in as much detail as is available. Where the individual blocks are known,
 // it yields one stretch for each. Elsewhere it yields the stretches that the bundle stores, which summarize many
 // blocks.

@@ -111,7 +111,7 @@ func (l *Log) Shrink() {
 	for len(l.Fingerprint.windows) > int(max(l.Bytes>>20, 2)) {
 		l.Fingerprint.widen()
 	}
-	l.Fingerprint.Coarsen()
+	l.Coarsen()
 	if l.collected != nil {
 		clear(l.collected.cache[:])
 	}

@@ -109,6 +109,7 @@ type Log struct {
 	needsFullRead           atomic.Bool
 
 	epochIndex atomic.Pointer[EpochIndex] // see Epochs
+	timeIndex  atomic.Pointer[timeIndex]  // see TimesAround
 
 	collected *collected // set only for a log from a bundle
 	// recent are the transactions that ended at or after recentFrom. They are kept for writing a bundle.

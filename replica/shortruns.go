@@ -1,8 +1,9 @@
 package replica
 
 import (
+	"kafsck/epoch"
+	"kafsck/internal/lists"
 	"kafsck/replica/block"
-	"kafsck/replica/headers"
 )
 
 // Run is a sequence of consecutive batches with the same leader epoch. It is so short that a flipped bit could
@@ -28,11 +29,12 @@ const (
 
 // runFinder finds the short runs of a log.
 type runFinder struct {
-	run  Run  // the current run
-	any  bool // run is valid
-	more bool // another run came before it
-	out  []Run
-	log  *Log
+	listed map[epoch.Entry]bool // see isListed
+	run    Run                  // the current run
+	any    bool                 // run is valid
+	more   bool                 // another run came before it
+	out    []Run
+	log    *Log
 }
 
 func (w *runFinder) see(b *block.Block) {
@@ -61,7 +63,7 @@ func (w *runFinder) grow(n, end int64) {
 // close stores the current run if it is short, unless the log's own leader-epoch-checkpoint confirms it.
 func (w *runFinder) close(after int32) {
 	w.run.After = after
-	if w.run.Batches <= shortRun && len(w.out) < maxRuns && !headers.InCheckpoint(w.log.Checkpoint, w.run.Epoch, w.run.Base) {
+	if w.run.Batches <= shortRun && len(w.out) < maxRuns && !w.isListed() {
 		w.out = append(w.out, w.run)
 	}
 }
@@ -73,4 +75,12 @@ func (w *runFinder) result() []Run {
 	}
 	w.close(-1)
 	return w.out
+}
+
+// isListed reports whether leader-epoch-checkpoint says that the current run starts its epoch.
+func (w *runFinder) isListed() bool {
+	if w.listed == nil {
+		w.listed = lists.SetOf(w.log.Checkpoint)
+	}
+	return w.listed[epoch.Entry{Epoch: w.run.Epoch, StartOffset: w.run.Base}]
 }

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"kafsck/diff"
@@ -10,6 +11,7 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 
@@ -200,6 +202,7 @@ func Diverges(p *model.Partition) bool {
 // already reported as an actual or predicted loss.
 func Differences(p *model.Partition) []*model.Divergence {
 	isPredicted := slices.ContainsFunc(p.Candidates, Loses)
+	lost := lostOffsets(p)
 	var out []*model.Divergence
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
@@ -209,11 +212,8 @@ func Differences(p *model.Partition) []*model.Divergence {
 		if isHandoverTail(p, d) {
 			continue
 		}
-		overlaps := func(l model.Loss) bool {
-			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
-		}
 		isOwnFault := d.Kind == diff.SameEpochConflict || followerLacksKeys(d) || d.Missed != nil
-		if Matters(d) && !shortenedByCrash(p, d) && (isOwnFault || !slices.ContainsFunc(p.Losses, overlaps)) {
+		if Matters(d) && !shortenedByCrash(p, d) && (isOwnFault || !spans.OverlapsMerged(lost, d.From, d.To)) {
 			out = append(out, d)
 		}
 	}
@@ -223,6 +223,16 @@ func Differences(p *model.Partition) []*model.Divergence {
 // followerLacksKeys reports whether a follower lacks keys that the leader has. No loss of the leader says that.
 func followerLacksKeys(d *model.Divergence) bool {
 	return d.Kind == diff.RecordLoss && d.Ruled && d.Bad == 1
+}
+
+// lostOffsets returns the merged ranges of the losses that count. One without an end covers all later offsets.
+func lostOffsets(p *model.Partition) (list []replica.Span) {
+	for l := range lists.Pointers(p.Losses) {
+		if l.Counts() && l.From != nil {
+			list = append(list, replica.Span{From: *l.From, To: *cmp.Or(l.To, new(int64(math.MaxInt64)))})
+		}
+	}
+	return spans.Merge(list)
 }
 
 // KeysDifferBesideLoss reports whether a partition with a loss is also counted among those whose replicas differ.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 )
 
 const (
@@ -17,6 +18,7 @@ func findPeriods(p *model.Partition, f *model.Facts) {
 	if IsInternal(p.Topic) {
 		return
 	}
+	dated := lists.Filter(p.Losses, func(l model.Loss) bool { return len(l.HeldBy) > 0 && l.FirstBatchMs > 0 && !l.Estimated })
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		switch crash := p.CrashBefore(l); {
@@ -26,10 +28,10 @@ func findPeriods(p *model.Partition, f *model.Facts) {
 		case l.FirstMs > 0:
 			f.Written = f.Written.With(model.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
 		case l.From != nil && crash != nil:
-			f.Written = f.Written.With(besideHeld(p, l, periodFrom(p, *l.From, latestTime(crash))))
+			f.Written = f.Written.With(besideHeld(dated, l, periodFrom(p, *l.From, latestTime(crash))))
 		case l.To == nil && crashedSince(p, l.Election): // a replay from an old election on would write all later records twice
 		case l.From != nil && l.Election != nil && !l.Election.FromSnapshot:
-			f.Written = f.Written.With(besideHeld(p, l, periodFrom(p, *l.From, l.Election.TimeMs)))
+			f.Written = f.Written.With(besideHeld(dated, l, periodFrom(p, *l.From, l.Election.TimeMs)))
 		}
 	}
 	if crash := p.OpenCrash(); crash != nil && crash.TimeMs > 0 {
@@ -38,12 +40,11 @@ func findPeriods(p *model.Partition, f *model.Facts) {
 }
 
 // besideHeld narrows the period of a loss that no copy has by its neighbours that a copy has, which the restore sends.
-func besideHeld(p *model.Partition, l *model.Loss, period model.Period) model.Period {
-	for _, held := range p.Losses {
+func besideHeld(dated []model.Loss, l *model.Loss, period model.Period) model.Period {
+	for held := range lists.Pointers(dated) {
 		isWithin := period.FromMs <= held.FirstBatchMs && held.LastMs <= period.ToMs
-		isDated := len(held.HeldBy) > 0 && held.FirstBatchMs > 0 && !held.Estimated
 		switch {
-		case !isDated || !isWithin || !mayBeSame(l, &held):
+		case !isWithin || !mayBeSame(l, held):
 		case *held.To <= *l.From:
 			period.FromMs = held.LastMs
 		case l.To != nil && *l.To <= *held.From:

@@ -71,13 +71,7 @@ func runsOf(b *kraft.Broker) (runs []Run) {
 // At returns the process of a broker that was registered at a metadata offset, or nil. A snapshot gives all of its records
 // one offset.
 func (t Timeline) At(broker int32, offset int64) *Run {
-	runs := t[broker]
-	for i := range slices.Backward(runs) {
-		if runs[i].Registered.Offset <= offset {
-			return &runs[i]
-		}
-	}
-	return nil
+	return lists.LastOrNil(lists.Through(t[broker], offset, func(r *Run) int64 { return r.Registered.Offset }))
 }
 
 // wouldRecordShutdown reports whether the metadata would show a controlled shutdown of a process.
@@ -86,19 +80,14 @@ func (t Timeline) At(broker int32, offset int64) *Run {
 func (t Timeline) wouldRecordShutdown(state *clusterstate.State, log *kraft.Log, run *Run) bool {
 	if log == nil {
 		// ZooKeeper's log shows whether the broker closed its session. A snapshot does not.
-		isFromSnapshot := func(e kraft.BrokerEvent) bool { return e.FromSnapshot && e.Offset == run.Down.Offset }
-		return !slices.ContainsFunc(state.Brokers[run.Broker].Events, isFromSnapshot)
+		isFromSnapshot := func(e kraft.BrokerEvent) bool { return e.FromSnapshot }
+		return !slices.ContainsFunc(state.Brokers[run.Broker].EventsIn(run.Down.Offset, run.Down.Offset), isFromSnapshot)
 	}
 	canRecord := func(f kraft.FeatureChange) bool { return f.Level >= recordsShutdowns && f.Offset <= run.Down.Offset }
 	if !slices.ContainsFunc(log.Features["metadata.version"], canRecord) {
 		return false
 	}
-	var quorum *kraft.RaftLeader
-	for leader := range lists.Pointers(log.Leaders) {
-		if leader.Offset <= run.Down.Offset {
-			quorum = leader
-		}
-	}
+	quorum := lists.LastOrNil(lists.Through(log.Leaders, run.Down.Offset, func(l *kraft.RaftLeader) int64 { return l.Offset }))
 	if quorum == nil {
 		return true
 	}

@@ -150,7 +150,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *model.Partition, out *inve
 	out.Broker, out.State, out.Dir, out.Why, out.Against = log.Broker, log.State, log.Dir, why, a
 	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // From > To: a lost-records export has no single range
 	tx := x.judgeTransactions(ctx, p)
-	hanging := hangingIn(tx)
+	hanging := tx.HangingIn
 	var sources []*export.Source
 	described, lacking, filtered := describe(p), x.lacking, x.filtered
 	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && (verdict.HadUncleanElection(p) || verdict.Diverges(p)) {

@@ -31,7 +31,7 @@ func (x *Exporter) missedSources(p *model.Partition, log *model.Copy, d *receipt
 		lost := &export.Lost{Committed: string(commitment.Unknown), Acknowledged: string(commitment.AckedUnknown), Cause: string(m.Kind())}
 		for _, values := range m.Values {
 			for _, part := range spans.Gaps(taken, values.From, values.To) {
-				s := x.source(p, c, hangingIn(new(txns.Transactions)))
+				s := x.source(p, c, new(txns.Transactions).HangingIn)
 				s.From = part.From
 				s.To = part.To
 				s.Lost = lost

@@ -13,7 +13,6 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/incident/txns"
 	"kafsck/internal/exit"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -242,26 +241,7 @@ func (x *Exporter) chooseCopy(p *model.Partition) (c *model.Copy, why string, er
 }
 
 func (x *Exporter) hanging(ctx context.Context, p *model.Partition) func(c *model.Copy) func(producer, first int64) bool {
-	return hangingIn(x.judgeTransactions(ctx, p))
-}
-
-// hangingIn returns a function that gives, for one copy, a predicate that reports whether the open
-// transaction of a producer at a first offset is hanging.
-func hangingIn(tx *txns.Transactions) func(c *model.Copy) func(producer, first int64) bool {
-	return func(c *model.Copy) func(producer, first int64) bool {
-		for x := range lists.Pointers(tx.Copies) {
-			if x.Copy != c {
-				continue
-			}
-			open := x.Open
-			return func(producer, first int64) bool {
-				return slices.ContainsFunc(open, func(t txns.OpenTransaction) bool {
-					return t.Hanging && t.ProducerID == producer && t.First == first
-				})
-			}
-		}
-		return nil
-	}
+	return x.judgeTransactions(ctx, p).HangingIn
 }
 
 // compacted reports whether offsets may be missing from the copy without any loss.

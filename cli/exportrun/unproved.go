@@ -84,7 +84,7 @@ func (x *Exporter) sourcesOf(p *model.Partition, pieces []keep.Piece) (sources [
 		for _, span := range taken.Lacks(piece.From, piece.To, piece.Epoch) {
 			s := newest[l]
 			if s == nil || span.From-s.To > maxSkipped || l.Lacks(s.To, span.To, bundle.Records) != nil {
-				s = x.source(p, piece.Copy, hangingIn(new(txns.Transactions)))
+				s = x.source(p, piece.Copy, new(txns.Transactions).HangingIn)
 				s.From = span.From
 				s.Lost = &export.Lost{Committed: string(commitment.Unknown), Acknowledged: string(commitment.AckedUnknown), Cause: export.CauseUnproved,
 					Mark: export.Mark{Kind: export.NotCompared, Offset: -1}}

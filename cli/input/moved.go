@@ -20,8 +20,9 @@ func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string
 		}
 		return b.LastBatch, b.Size, err
 	}
+	backups := apply.Backups{}
 	for _, d := range lists.Filter(c.LogDirs(), hasOwnBackups) {
-		logs, failures := apply.MovedLogs(d.HostPath)
+		logs, failures := backups.MovedLogs(d.HostPath)
 		c.Errors = append(c.Errors, failures...)
 		for _, m := range logs {
 			if name, err := logdir.ParseDirName(m.Partition); err != nil || !selects(name.Topic, name.Partition) {
@@ -38,8 +39,9 @@ func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string
 // AddLoweredWatermarks makes evidence of the high watermarks that kafsck repair has lowered. They are read like those that
 // kafsck prestart has kept.
 func AddLoweredWatermarks(c *logdir.Case) {
+	backups := apply.Backups{}
 	for _, d := range lists.Filter(c.LogDirs(), hasOwnBackups) {
-		ends, failures := apply.LoweredWatermarks(d.HostPath)
+		ends, failures := backups.LoweredWatermarks(d.HostPath)
 		c.Errors = append(c.Errors, failures...)
 		for _, end := range ends {
 			d.AddRepairedEnd(end)

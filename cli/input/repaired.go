@@ -99,7 +99,7 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 		state = append(state, z.Files...)
 	}
 	var repaired time.Time
-	seen := map[string]time.Time{}
+	backups, seen := apply.Backups{}, map[string]time.Time{}
 	for _, d := range c.LogDirs() {
 		if d.InUse() {
 			return false
@@ -107,7 +107,7 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 		if d.Metadata != nil {
 			state = slices.AppendSeq(state, d.Metadata.AllFiles())
 		}
-		if at := lastCrashRepair(d, seen); at.After(repaired) {
+		if at := lastCrashRepair(d, backups, seen); at.After(repaired) {
 			repaired = at
 		}
 	}
@@ -115,17 +115,19 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 }
 
 // LastCrashRepair returns when a log directory was last repaired after a crash, or the zero time.
-func LastCrashRepair(d *logdir.LogDir) time.Time { return lastCrashRepair(d, map[string]time.Time{}) }
+func LastCrashRepair(d *logdir.LogDir) time.Time {
+	return lastCrashRepair(d, apply.Backups{}, map[string]time.Time{})
+}
 
 // lastCrashRepair keeps the result for each report in seen, because all log directories may share one large report.
-func lastCrashRepair(d *logdir.LogDir, seen map[string]time.Time) (last time.Time) {
+func lastCrashRepair(d *logdir.LogDir, backups apply.Backups, seen map[string]time.Time) (last time.Time) {
 	if d.Collected != nil && d.Collected.LogDir.RepairedMs > 0 {
 		return time.UnixMilli(d.Collected.LogDir.RepairedMs)
 	}
 	if d.HostPath == "" || d.Archived() {
 		return last
 	}
-	for _, name := range slices.Concat(apply.Reports(d.HostPath), reportsAbove(d.HostPath)) {
+	for _, name := range slices.Concat(backups.Reports(d.HostPath), reportsAbove(d.HostPath)) {
 		at, known := seen[name]
 		if info, err := os.Lstat(name); !known && err == nil {
 			if done := readDone(name); done.Plan != nil && done.Plan.AfterCrash != nil {

@@ -234,13 +234,21 @@ func (p *replayer) clearELR(at origin, name string) error {
 func ChangesFrom(changes []Change, e int32) []Change { return lists.From(changes, e, leaderEpochOf) }
 
 // ChangesIn returns those changes of a partition that have the leader epoch e.
-func ChangesIn(changes []Change, e int32) []Change {
-	return lists.Between(changes, e, e, leaderEpochOf)
+func ChangesIn(changes []Change, e int32) []Change { return ChangesBetween(changes, e, e) }
+
+// ChangesBetween returns those changes of a partition that have a leader epoch from first through last.
+func ChangesBetween(changes []Change, first, last int32) []Change {
+	return lists.Between(changes, first, last, leaderEpochOf)
 }
 
 // ChangesAfter returns those changes of a partition that have a leader epoch above e.
 func ChangesAfter(changes []Change, e int32) []Change {
 	return changes[len(lists.Through(changes, e, leaderEpochOf)):]
+}
+
+// ChangesSince returns the changes of a partition from the first one at or after a metadata offset.
+func ChangesSince(changes []Change, offset int64) []Change {
+	return lists.From(changes, offset, func(c *Change) int64 { return c.Offset })
 }
 
 func leaderEpochOf(c *Change) int32 { return c.LeaderEpoch }

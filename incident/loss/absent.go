@@ -3,6 +3,7 @@ package loss
 import (
 	"slices"
 
+	"kafsck/format/kraft"
 	"kafsck/incident/compare"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -15,10 +16,11 @@ func nameAbsentHolders(p *model.Partition) {
 		if l.Election == nil || len(l.Copies) > 0 || !l.Counts() {
 			continue
 		}
-		for change := range lists.Pointers(p.Changes) {
-			if change.Offset == l.Election.Offset {
-				l.AskFor = model.AbsentHolders(p, change)
+		for change := range lists.Pointers(kraft.ChangesSince(p.Changes, l.Election.Offset)) {
+			if change.Offset > l.Election.Offset {
+				break
 			}
+			l.AskFor = model.AbsentHolders(p, change)
 		}
 	}
 }

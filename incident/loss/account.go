@@ -181,15 +181,19 @@ func splitOff(l *model.Loss, at int64) model.Loss {
 // losses closes the account and returns its ranges in order.
 func (a *account) losses() []model.Loss {
 	var open []model.Loss
+	openAt := map[int64][]int{} // positions in open, by first offset
 	for _, t := range a.open {
 		if a.absorb(&t) {
 			continue
 		}
-		if i := slices.IndexFunc(open, func(o model.Loss) bool { return isSameTail(&o, &t) }); i >= 0 {
-			open[i].Evidence = appendEvidence(open[i].Evidence, t.Evidence)
-		} else {
-			open = append(open, t)
+		if t.From != nil {
+			if i, found := lists.Find(openAt[*t.From], func(i int) bool { return isSameTail(&open[i], &t) }); found {
+				open[i].Evidence = appendEvidence(open[i].Evidence, t.Evidence)
+				continue
+			}
+			lists.AppendAt(openAt, *t.From, len(open))
 		}
+		open = append(open, t)
 	}
 	list := slices.Concat(a.held, joinTraces(a.traces), open)
 	Sort(list)
@@ -203,11 +207,8 @@ func (a *account) losses() []model.Loss {
 	return joinLosses(list)
 }
 
-// isSameTail reports whether two traces without an end report the same thing, as the logs of two followers do.
-func isSameTail(a, b *model.Loss) bool {
-	isSameStart := a.From != nil && b.From != nil && *a.From == *b.From
-	return isSameStart && a.Committed == b.Committed && sameCause(a, b)
-}
+// isSameTail reports whether two traces with one start and no end report the same thing, as the logs of two followers do.
+func isSameTail(a, b *model.Loss) bool { return a.Committed == b.Committed && sameCause(a, b) }
 
 // absorb handles a trace whose end is unknown. If other traces of the same history give offsets, it adds its evidence
 // to them and returns true. Otherwise it makes the trace begin after the records that copies hold.

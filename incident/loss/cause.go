@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/epoch"
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -84,18 +85,13 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 	}
 	// A holder kept the record while it followed later leaders, so those leaders had it too.
 	for _, h := range holders {
-		for _, r := range h.Log.Lineage {
-			if !leader.Log.Epochs().Has(r.Epoch) {
-				e = max(e, r.Epoch)
-			}
-		}
+		e = h.Log.Epochs().HighestNotIn(leader.Log.Epochs().Index, e)
 	}
-	changes := p.Changes
-	if !slices.ContainsFunc(changes, func(c kraft.Change) bool { return c.LeaderEpoch == e }) {
+	if len(kraft.ChangesIn(p.Changes, e)) == 0 {
 		return nil
 	}
-	for c := range lists.Pointers(changes) {
-		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
+	for c := range lists.Pointers(kraft.ChangesAfter(p.Changes, e)) {
+		if !isElection(c) {
 			continue
 		}
 		start, known := epochStart(p, c.LeaderEpoch)
@@ -120,9 +116,9 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 // compaction only ever move that offset up.
 func epochStart(p *model.Partition, e int32) (start int64, known bool) {
 	for _, c := range p.ReadableLive() {
-		for _, x := range slices.Concat(c.Log.Credible(), c.Log.Lineage.Rebuild()) {
-			if x.Epoch == e && (!known || x.StartOffset < start) {
-				start, known = x.StartOffset, true
+		for _, entries := range []epoch.Cache{c.Log.Credible(), c.Log.Epochs().Rebuilt()} {
+			if offset, found := entries.StartOf(e); found && (!known || offset < start) {
+				start, known = offset, true
 			}
 		}
 	}

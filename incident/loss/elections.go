@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/format/kraft"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
@@ -77,10 +76,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 		}
 	}
 	// If the old leader has stayed down, its copy already shows the loss.
-	returned := false
-	for _, x := range changes[i:] {
-		returned = returned || slices.Contains(x.ISR, loser)
-	}
+	returned := slices.ContainsFunc(changes[i:], func(x kraft.Change) bool { return slices.Contains(x.ISR, loser) })
 	// A reassignment removed its replica, and its start then set that aside and overwrote the high watermark. Nothing shows
 	// any more whether a power cut had shortened that log.
 	isStray := slices.ContainsFunc(p.Copies, func(x *model.Copy) bool { return x.Broker.Is(loser) && x.State == replica.Stray })
@@ -91,23 +87,14 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 			}
 		}
 	}
-	highest := int32(-1)
-	for _, r := range leader.Log.Lineage {
-		if r.Epoch < c.LeaderEpoch {
-			highest = max(highest, r.Epoch)
-		}
-	}
-	for _, e := range leader.Log.Credible() {
-		if e.Epoch < c.LeaderEpoch {
-			highest = max(highest, e.Epoch)
-		}
-	}
+	highest := leader.Log.Epochs().Known.Before(c.LeaderEpoch)
 	epochs := []int32{}
-	for _, x := range changes[:i] {
-		if x.Leader >= 0 && x.LeaderEpoch >= max(previous, highest) && x.LeaderEpoch < c.LeaderEpoch {
-			epochs = lists.AppendNew(epochs, x.LeaderEpoch)
+	for _, x := range kraft.ChangesBetween(changes[:i], max(previous, highest), c.LeaderEpoch-1) {
+		if x.Leader >= 0 {
+			epochs = append(epochs, x.LeaderEpoch)
 		}
 	}
+	epochs = slices.Compact(epochs)
 	var from *int64
 	if previous <= highest {
 		from = new(model.StartOrLogEnd(leader, c.LeaderEpoch))
@@ -161,10 +148,5 @@ func hadNothingAbove(p *model.Partition, leader *model.Copy, elected *kraft.Chan
 func hasEpoch(c *model.Copy, e int32) bool { return c.Log.Epochs().Known.Has(e) }
 
 func hasEpochBetween(c *model.Copy, from, to int32) bool {
-	for _, r := range c.Log.Lineage {
-		if r.Epoch >= from && r.Epoch < to {
-			return true
-		}
-	}
-	return slices.ContainsFunc(c.Log.Credible(), func(x epoch.Entry) bool { return x.Epoch >= from && x.Epoch < to })
+	return c.Log.Epochs().Known.Before(to) >= from
 }

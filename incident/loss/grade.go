@@ -49,6 +49,7 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 	var causeEpoch int32
 	var last commitment.Piece // the last one that the witnesses were asked about
 	var wasAcknowledged bool
+	ended := endedEvidence{proofs: map[commitment.Evidence]bool{}}
 	cuts := g.witnesses.Cuts(x.From, x.To)
 	times := recordTimes{p: g.p, holder: holder, decompressor: g.decompressor, onlyBounds: g.inc.Options.UndatedLosses}
 	for b, err := range holder.Blocks(x.From, x.To) {
@@ -122,13 +123,19 @@ func (g *grader) grade(x part) (out []model.Loss, err error) {
 				*l.DataRecords = data
 				l.AbortedRecords = abortedRecords
 				l.FirstMs = times.oldest(from, to, undated)
-				out = appendLoss(out, l)
+				if previous := lists.LastOrNil(out); previous != nil && canJoin(previous, &l) {
+					ended.join(previous, &l)
+				} else {
+					ended.returnTo(previous)
+					out = append(out, l)
+				}
 			}
 		}
 		if times.err != nil {
 			return nil, times.err
 		}
 	}
+	ended.returnTo(lists.LastOrNil(out))
 	for i := range out {
 		out[i].Estimated = g.estimated || g.Estimates.Count > estimatesBefore
 	}
@@ -159,8 +166,8 @@ func (g *grader) wasAppendedInShortfall(holder *model.Copy, b *block.Block) bool
 		written = file.ModTime
 	}
 	beganMs, isInShortfall := g.shortfalls.Began(b.Epoch, written.UnixMilli())
-	hasLed := func(c kraft.Change) bool { return c.LeaderEpoch == b.Epoch && holder.Broker.Is(c.Leader) }
-	if written.IsZero() || !isInShortfall || !slices.ContainsFunc(g.p.Changes, hasLed) {
+	hasLed := func(c kraft.Change) bool { return holder.Broker.Is(c.Leader) }
+	if written.IsZero() || !isInShortfall || !slices.ContainsFunc(kraft.ChangesIn(g.p.Changes, b.Epoch), hasLed) {
 		return false
 	}
 	// If the timestamps fit the file, the batches from just before the ISR shrank may be those of acks=all.

@@ -227,7 +227,7 @@ func isBeforeUncleanElection(p *model.Partition, leader *model.Copy, e int32, of
 	if !found || own < 0 || own >= e {
 		return false
 	}
-	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && e < c.LeaderEpoch && c.LeaderEpoch <= next.Epoch })
+	return slices.ContainsFunc(kraft.ChangesBetween(p.Changes, e+1, next.Epoch), func(c kraft.Change) bool { return c.Unclean })
 }
 
 // separateForks corrects the reason for records of another history at offsets where the leader's log is
@@ -291,16 +291,6 @@ func subtract(list []diff.Gone, ranges []replica.Span) (out []diff.Gone) {
 		}
 	}
 	return out
-}
-
-// appendLoss joins a loss to the one before it when they touch and every answer
-// is the same.
-func appendLoss(list []model.Loss, l model.Loss) []model.Loss {
-	if last := lists.LastOrNil(list); last != nil && canJoin(last, &l) {
-		joinLoss(last, &l)
-		return list
-	}
-	return append(list, l)
 }
 
 func canJoin(a, b *model.Loss) bool {

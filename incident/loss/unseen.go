@@ -82,11 +82,9 @@ func (a *account) gradeUncopied(h *model.Copy, s replica.Span) (out []model.Loss
 	}
 	cuts := []int64{s.To}
 	epochs := append(h.Log.Epochs().In(s.From, s.To), h.EpochAt(s.From))
-	for _, e := range h.Log.CredibleLoaded() {
-		if s.From < e.StartOffset && e.StartOffset < s.To {
-			cuts = append(cuts, e.StartOffset)
-			epochs = append(epochs, e.Epoch)
-		}
+	for _, e := range h.Log.CredibleLoaded().StartingIn(s.From+1, s.To) {
+		cuts = append(cuts, e.StartOffset)
+		epochs = append(epochs, e.Epoch)
 	}
 	if w := cleanElectionWitness(p, a.leader, epochs); w != nil {
 		witnesses = append(witnesses, w)

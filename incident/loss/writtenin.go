@@ -66,15 +66,14 @@ func possibleEpochs(p *model.Partition, log *model.Copy, l *model.Loss) []int32 
 	}
 	first := epochBefore(p, log, l, last)
 	epochs := slices.Clone(l.Epochs)
-	unknownBelow := last + 1
-	for c := range lists.Pointers(p.Changes) {
-		unknownBelow = min(unknownBelow, c.LeaderEpoch)
-		if c.Leader >= 0 && first <= c.LeaderEpoch && c.LeaderEpoch <= last {
+	for c := range lists.Pointers(kraft.ChangesBetween(p.Changes, first, last)) {
+		if c.Leader >= 0 {
 			epochs = append(epochs, c.LeaderEpoch)
 		}
 	}
-	if p.Stale {
-		unknownBelow = last + 1
+	unknownBelow := last + 1
+	if len(p.Changes) > 0 && !p.Stale {
+		unknownBelow = min(unknownBelow, p.Changes[0].LeaderEpoch)
 	}
 	if first < unknownBelow {
 		epochs = append(epochs, first)
@@ -90,14 +89,9 @@ func epochBefore(p *model.Partition, log *model.Copy, l *model.Loss, last int32)
 	if !log.Readable() || l.From == nil {
 		return 0
 	}
-	for _, r := range log.Log.Lineage {
-		if r.From < *l.From && r.Epoch <= last {
-			shared = max(shared, r.Epoch)
-		}
-	}
+	shared = max(log.Log.Epochs().HighestBefore(*l.From, last), 0)
 	// An unclean election in between may have brought back a history that never had that epoch.
-	returns := func(c kraft.Change) bool { return c.Unclean && shared < c.LeaderEpoch && c.LeaderEpoch <= last }
-	if slices.ContainsFunc(p.Changes, returns) {
+	if slices.ContainsFunc(kraft.ChangesBetween(p.Changes, shared+1, last), func(c kraft.Change) bool { return c.Unclean }) {
 		return 0
 	}
 	return shared

@@ -240,13 +240,14 @@ func (p *Partition) Pending(l *Loss) bool {
 // the inputs. Candidates are the previous leader and the members of the previous ISR and ELR. A broker that has
 // rejoined the ISR since is left out, because it has truncated those records.
 func AbsentHolders(p *Partition, elected *kraft.Change) (out []int32) {
-	i := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.Offset == elected.Offset })
-	if i < 0 {
+	later := kraft.ChangesSince(p.Changes, elected.Offset)
+	if len(later) == 0 || later[0].Offset != elected.Offset {
 		return nil
 	}
+	i := len(p.Changes) - len(later)
 	ask := func(id int32) {
-		followed := slices.ContainsFunc(p.Changes[i:], func(c kraft.Change) bool { return slices.Contains(c.ISR, id) })
-		if id >= 0 && p.Cluster.IsAbsent(id) && !followed {
+		isInSync := func(c kraft.Change) bool { return slices.Contains(c.ISR, id) }
+		if id >= 0 && p.Cluster.IsAbsent(id) && !slices.ContainsFunc(later, isInSync) {
 			out = lists.AppendNew(out, id)
 		}
 	}

@@ -307,7 +307,7 @@ func (p *Partition) LatestEpoch() int32 {
 
 // UncleanAfter reports whether a leader was elected uncleanly for an epoch above e.
 func UncleanAfter(p *Partition, e int32) bool {
-	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > e })
+	return slices.ContainsFunc(kraft.ChangesAfter(p.Changes, e), func(c kraft.Change) bool { return c.Unclean })
 }
 
 // DirOf returns the directory that contains a copy, or nil.

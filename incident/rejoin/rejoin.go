@@ -3,6 +3,7 @@
 package rejoin
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -152,9 +153,13 @@ func holdsLostRecords(p *model.Partition, c *model.Copy) bool {
 // hasOpenIncident reports whether the metadata show an unclean election or a crash of the ISR, after which some truncation is
 // still to come: on this replica, or on one that may have the only copy of lost records.
 func hasOpenIncident(p *model.Partition, c *model.Copy) bool {
-	hasRejoined := func(epoch int32) bool {
-		return slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch >= epoch && c.Broker.In(x.ISR) })
+	lastInSync := int32(math.MinInt32) // a leader epoch
+	for x := range lists.Pointers(p.Changes) {
+		if c.Broker.In(x.ISR) {
+			lastInSync = x.LeaderEpoch
+		}
 	}
+	hasRejoined := func(epoch int32) bool { return lastInSync >= epoch }
 	for _, crash := range p.Crashes {
 		tookOthers := slices.ContainsFunc(crash.Processes, func(x model.Process) bool { return !c.Broker.Is(x.Broker) })
 		if (crash.Pending && tookOthers) || (!crash.Pending && !hasRejoined(crash.LeaderEpoch)) {

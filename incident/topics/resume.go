@@ -84,6 +84,7 @@ func byAge(a, b Commit) int {
 
 // forksOf picks the losses at which the leader's log was cut, as opposed to holes in it.
 func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out []Fork) {
+	positions := map[int64]int{} // in out, by offset
 	for l := range lists.Pointers(losses) {
 		if l.Committed == commitment.No || l.From == nil || len(l.Epochs) == 0 || l.Cause == model.CauseDamage {
 			continue
@@ -93,8 +94,9 @@ func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out [
 		if at > *l.From {
 			continue
 		}
-		k := slices.IndexFunc(out, func(f Fork) bool { return f.Offset == at })
-		if k < 0 {
+		k, isListed := positions[at]
+		if !isListed {
+			positions[at] = len(out)
 			k, out = len(out), append(out, Fork{Offset: at, LostTo: -1, Epoch: -1, TimeMs: -1})
 		}
 		if l.To != nil {
@@ -111,15 +113,15 @@ func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) (out [
 // electionAfter returns the election that abandoned an epoch. Without metadata, the first batch of the next
 // epoch in the log stands for it.
 func electionAfter(p *model.Partition, leader *model.Copy, e int32) (epoch int32, ms int64) {
-	elected := func(c kraft.Change) bool { return c.Leader >= 0 && c.LeaderEpoch > e }
-	i := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return elected(c) && c.Unclean })
+	later := kraft.ChangesAfter(p.Changes, e)
+	i := slices.IndexFunc(later, func(c kraft.Change) bool { return c.Leader >= 0 && c.Unclean })
 	if i < 0 {
-		i = slices.IndexFunc(p.Changes, elected)
+		i = slices.IndexFunc(later, func(c kraft.Change) bool { return c.Leader >= 0 })
 	}
-	if i >= 0 && !p.Changes[i].FromSnapshot {
-		return p.Changes[i].LeaderEpoch, p.Changes[i].TimeMs
+	if i >= 0 && !later[i].FromSnapshot {
+		return later[i].LeaderEpoch, later[i].TimeMs
 	}
-	for _, r := range leader.Log.Lineage {
+	for _, r := range leader.Log.Lineage[leader.Log.Epochs().FirstFrom(e):] {
 		if started, ok := leader.Log.EpochStarted[r.Epoch]; ok && r.Epoch > e {
 			return r.Epoch, started
 		}

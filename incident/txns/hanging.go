@@ -51,6 +51,7 @@ func (j *hanging) all(copies []CopyTransactions) {
 }
 
 func (j *hanging) copy(c, ref *CopyTransactions) {
+	c.Open = slices.Grow(c.Open, len(c.Tally.Open))
 	for _, t := range c.Tally.Open {
 		x := OpenTransaction{Transaction: t, SinceMs: t.FirstMs, OpenMs: -1}
 		x.TransactionalID = j.coordinator.TransactionalID(t.ProducerID)
@@ -107,7 +108,7 @@ func (c *CopyTransactions) holding(t *transactions.Transaction) *OpenTransaction
 	if c == nil {
 		return nil
 	}
-	for x := range lists.Pointers(lists.Between(c.Open, t.First, t.First, func(x *OpenTransaction) int64 { return x.First })) {
+	for x := range lists.Pointers(c.judgedAt(t.First)) {
 		// Another fork can have another transaction of the producer at the same offset.
 		hasSameBatch := x.FromSnapshot || t.FromSnapshot || (x.FirstEpoch == t.FirstEpoch && x.FirstMs == t.FirstMs)
 		if x.ProducerID == t.ProducerID && hasSameBatch {

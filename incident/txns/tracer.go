@@ -104,7 +104,7 @@ func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 	}
 	if kept.Log.HasTransactions() || len(l.lost) > 0 {
 		l.kept = kept.Log
-		l.kept.Fingerprint.Coarsen()
+		l.kept.Coarsen()
 		l.history = &model.Partition{Changes: p.Changes, Crashes: p.Crashes}
 		l.holders[kept.Log] = kept
 	}
@@ -193,7 +193,7 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 			return c.Readable() && c.Log.HasTransactions() && slices.Contains(x.Copies, c.Ref())
 		})
 		if found && x.To != nil {
-			holder.Log.Fingerprint.Coarsen()
+			holder.Log.Coarsen()
 			l.holders[holder.Log] = holder
 			l.lost = append(l.lost, lostRange{*x.From, *x.To, holder.Log})
 		}

@@ -27,6 +27,15 @@ func WithoutRepeats[S ~[]T, T comparable](list S) S {
 	})
 }
 
+// SetOf returns the items as a set, for a caller that would otherwise search the list again and again.
+func SetOf[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, x := range list {
+		set[x] = true
+	}
+	return set
+}
+
 // From returns the items with a key >= lowest, of a list that is in ascending order of that key.
 func From[S ~[]T, T any, K cmp.Ordered](list S, lowest K, key func(*T) K) S {
 	return list[sort.Search(len(list), func(i int) bool { return key(&list[i]) >= lowest }):]

@@ -37,6 +37,12 @@ func Clip[S ~span](list []S, from, to int64) (out []S) {
 	return out
 }
 
+// ClipSorted is Clip in logarithmic time, for ranges that ascend and are disjoint.
+func ClipSorted[S ~span](list []S, from, to int64) []S {
+	list = list[sort.Search(len(list), func(i int) bool { return span(list[i]).To > from }):]
+	return Clip(list[:sort.Search(len(list), func(i int) bool { return span(list[i]).From >= to })], from, to)
+}
+
 // Intersect returns the offsets that lie in both lists.
 func Intersect[S ~span](a, b []S) (out []S) {
 	for _, s := range a {

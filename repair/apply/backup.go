@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 
@@ -67,10 +68,23 @@ func backupOf(r *root, plan string) backup {
 }
 
 // backupsAround lists the backups beside and inside a log directory. Some may be those of a directory with a longer name.
-func backupsAround(logDir string) (list []backup) {
-	for dir, prefix := range map[string]string{filepath.Dir(logDir): filepath.Base(logDir) + ".", logDir: flatPrefix} {
+func backupsAround(logDir string) []backup { return Backups{}.around(logDir) }
+
+// Backups finds the backups of many log directories, and lists a folder only once, however many of them it has. It does
+// not see later changes.
+type Backups map[string][]os.DirEntry
+
+func (known Backups) candidatesIn(dir string) []os.DirEntry {
+	if _, isListed := known[dir]; !isListed {
 		entries, _ := os.ReadDir(dir) // no backup was made in a folder that this user cannot list
-		for _, e := range entries {
+		known[dir] = lists.Filter(entries, func(e os.DirEntry) bool { return strings.Contains(e.Name(), beforeID) })
+	}
+	return known[dir]
+}
+
+func (known Backups) around(logDir string) (list []backup) {
+	for dir, prefix := range map[string]string{filepath.Dir(logDir): filepath.Base(logDir) + ".", logDir: flatPrefix} {
+		for _, e := range known.candidatesIn(dir) {
 			before, after, found := strings.Cut(e.Name(), beforeID)
 			id, _, _ := strings.Cut(after, ".")
 			hasBackupName := found && goodID(id) && strings.HasPrefix(e.Name(), prefix)

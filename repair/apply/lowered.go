@@ -18,8 +18,8 @@ import (
 
 // LoweredWatermarks returns the logs from which finished repairs have removed the proof that they had been longer, although
 // no other replica was seen to have those records. Only the backups still show that loss. File is the path of the backup.
-func LoweredWatermarks(logDir string) (ends []*bundle.LogEnd, failures []logdir.PathError) {
-	for _, b := range backupsAround(filepath.Clean(logDir)) {
+func (known Backups) LoweredWatermarks(logDir string) (ends []*bundle.LogEnd, failures []logdir.PathError) {
+	for _, b := range known.around(filepath.Clean(logDir)) {
 		if s, _ := b.state(); s != stateDone {
 			continue
 		}

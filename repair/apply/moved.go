@@ -15,8 +15,8 @@ import (
 )
 
 // MovedLogs returns the logs that finished repairs have moved out of a log directory. A backup that cannot be read is an error.
-func MovedLogs(logDir string) (logs []logdir.MovedLog, failures []logdir.PathError) {
-	for _, b := range backupsAround(filepath.Clean(logDir)) {
+func (known Backups) MovedLogs(logDir string) (logs []logdir.MovedLog, failures []logdir.PathError) {
+	for _, b := range known.around(filepath.Clean(logDir)) {
 		if s, _ := b.state(); s != stateDone {
 			continue
 		}

@@ -25,6 +25,7 @@ type Unfinished struct {
 
 // FindUnfinished returns the unfinished repairs of the inputs. Copies and bundles show them too.
 func FindUnfinished(c *logdir.Case) (list []Unfinished) {
+	backups := Backups{}
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
 			var found *Unfinished
@@ -34,7 +35,7 @@ func FindUnfinished(c *logdir.Case) (list []Unfinished) {
 				}
 			}
 			if d.HostPath != "" && !d.Archived() {
-				found = cmp.Or(unfinishedIn(filepath.Clean(d.HostPath)), found)
+				found = cmp.Or(backups.unfinishedIn(filepath.Clean(d.HostPath)), found)
 			}
 			if found != nil {
 				found.LogDir = d
@@ -46,8 +47,10 @@ func FindUnfinished(c *logdir.Case) (list []Unfinished) {
 }
 
 // unfinishedIn returns what the journals of a log directory show, or nil.
-func unfinishedIn(logDir string) *Unfinished {
-	for _, b := range backupsAround(logDir) {
+func unfinishedIn(logDir string) *Unfinished { return Backups{}.unfinishedIn(logDir) }
+
+func (known Backups) unfinishedIn(logDir string) *Unfinished {
+	for _, b := range known.around(logDir) {
 		marked := (&journal{Root: logDir, Plan: b.plan()}).isShut()
 		if s, _ := b.state(); !marked && s == stateDone {
 			continue // without reading its journal
@@ -109,8 +112,8 @@ func (u Unfinished) FinishWith(ctx context.Context, opt Options) (*Done, error) 
 }
 
 // Reports returns the paths of the repair.json files that finished repairs in place have left for a log directory.
-func Reports(logDir string) (paths []string) {
-	for _, b := range backupsAround(filepath.Clean(logDir)) {
+func (known Backups) Reports(logDir string) (paths []string) {
+	for _, b := range known.around(filepath.Clean(logDir)) {
 		if s, _ := b.state(); s == stateDone {
 			paths = append(paths, b.file(reportName))
 		}

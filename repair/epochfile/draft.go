@@ -1,7 +1,6 @@
 package epochfile
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -41,17 +40,15 @@ func (d *draft) refuseTail(e epoch.Entry, from Source, broker *model.BrokerRef, 
 }
 
 func (d *draft) has(e epoch.Entry) bool {
-	return slices.ContainsFunc(d.entries, func(x EpochEntry) bool { return x.Entry == e })
+	own := d.entryOf(e.Epoch)
+	return own != nil && own.Entry == e
 }
+
+func epochOf(e *EpochEntry) int32 { return e.Epoch }
 
 // entryOf returns the entry of an epoch, or nil if there is none.
 func (d *draft) entryOf(e int32) *EpochEntry {
-	for entry := range lists.Pointers(d.entries) {
-		if entry.Epoch == e {
-			return entry
-		}
-	}
-	return nil
+	return lists.LastOrNil(lists.Between(d.entries, e, e, epochOf))
 }
 
 func (d *draft) latest() int32 {
@@ -64,15 +61,13 @@ func (d *draft) latest() int32 {
 // admit adds an entry, in place of any other for the same epoch. It changes nothing and returns false if epochs and
 // start offsets would no longer ascend.
 func (d *draft) admit(e EpochEntry) bool {
-	next := lists.Without(d.entries, func(x EpochEntry) bool { return x.Epoch == e.Epoch })
-	at, _ := slices.BinarySearchFunc(next, e.StartOffset, func(x EpochEntry, s int64) int { return cmp.Compare(x.StartOffset, s) })
-	next = slices.Insert(next, at, e)
-	for i := 1; i < len(next); i++ {
-		if next[i].Epoch <= next[i-1].Epoch || next[i].StartOffset <= next[i-1].StartOffset {
-			return false
-		}
+	from, to := len(d.entries)-len(lists.From(d.entries, e.Epoch, epochOf)), len(lists.Through(d.entries, e.Epoch, epochOf))
+	followsEarlier := from == 0 || d.entries[from-1].StartOffset < e.StartOffset
+	precedesLater := to == len(d.entries) || e.StartOffset < d.entries[to].StartOffset
+	if !followsEarlier || !precedesLater {
+		return false
 	}
-	d.entries = next
+	d.entries = slices.Replace(d.entries, from, to, e)
 	return true
 }
 
@@ -101,7 +96,7 @@ func (d *draft) addFromHeaders() {
 	rebuilt := d.lineage.Rebuild()
 	for _, e := range rebuilt.TruncateFromEnd(d.end).TruncateFromStart(d.cut) {
 		text := fmt.Sprintf("batches: epoch %d begins at offset %d", e.Epoch, e.StartOffset)
-		if !slices.Contains(rebuilt, e) {
+		if start, _ := rebuilt.StartOf(e.Epoch); start != e.StartOffset {
 			text = fmt.Sprintf("batches: the log start, offset %d (%s), is in epoch %d", e.StartOffset, d.startSource, e.Epoch)
 		}
 		d.entries = append(d.entries, EpochEntry{Entry: e, Source: Headers, Said: text})
@@ -157,8 +152,9 @@ func (d *draft) addFromFile(keepTail bool) {
 			d.fileEntry(e)
 		}
 	}
+	isLoaded := lists.SetOf(d.fromFile)
 	for _, e := range d.file.Entries {
-		if !d.has(e) && !slices.Contains(d.fromFile, e) && (e.StartOffset > d.line || d.line >= d.end) {
+		if !d.has(e) && !isLoaded[e] && (e.StartOffset > d.line || d.line >= d.end) {
 			d.refuse(e, File, nil, "Kafka drops this line when it loads the file, because another line contradicts it")
 		}
 	}
@@ -174,7 +170,7 @@ func (d *draft) refuseMalformed() {
 }
 
 func (d *draft) fileEntry(e epoch.Entry) {
-	if d.lineage.Latest() < 0 && d.log.HasLegacy {
+	if d.log.HasLegacy && d.lineage.Latest() < 0 {
 		d.refuse(e, File, nil, "no batch of this log has an epoch, and an entry would make followers truncate at the wrong offset")
 		return
 	}

@@ -75,9 +75,13 @@ func (d *draft) refuseUnproved(s *sibling) {
 	if s.file == nil {
 		return
 	}
+	isKnown := map[epoch.Entry]bool{}
+	for _, k := range s.known {
+		isKnown[k.Entry] = true
+	}
 	for _, e := range s.file.Entries {
 		switch {
-		case e.StartOffset <= d.cut || d.has(e) || slices.ContainsFunc(s.known, func(k EpochEntry) bool { return k.Entry == e }):
+		case e.StartOffset <= d.cut || d.has(e) || isKnown[e]:
 		case e.StartOffset == s.end && s.file.Malformed == nil:
 			d.refuseTail(e, Sibling, new(s.copy.Broker), "starts at the end of %s's log, so that broker was the leader and wrote nothing", s.name())
 		default:

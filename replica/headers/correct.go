@@ -42,8 +42,8 @@ func Doubted(doubts []Doubt, b *block.Block) (leaderEpoch int32, ok bool) {
 	return 0, false
 }
 
-// InCheckpoint reports whether a leader-epoch-checkpoint says that an epoch starts at exactly this offset.
-func InCheckpoint(checkpoint []epoch.Entry, leaderEpoch int32, start int64) bool {
+// inCheckpoint reports whether a leader-epoch-checkpoint says that an epoch starts at exactly this offset.
+func inCheckpoint(checkpoint []epoch.Entry, leaderEpoch int32, start int64) bool {
 	return slices.Contains(checkpoint, epoch.Entry{Epoch: leaderEpoch, StartOffset: start})
 }
 
@@ -141,7 +141,7 @@ func (c *Corrector) lastBatchHasWrongBase(b *block.Block, prevEnd, expectedEnd i
 	}
 	// A follower truncated inside a batch, which removed all of it, and then fetched from the offset that it had asked for.
 	endsAtCheckpoint := b.WrittenBase > prevEnd && c.checkpointAt(b.Next()) && !c.checkpointAt(expectedEnd)
-	if endsAtCheckpoint || InCheckpoint(c.Checkpoint, b.WrittenEpoch, b.WrittenBase) {
+	if endsAtCheckpoint || inCheckpoint(c.Checkpoint, b.WrittenEpoch, b.WrittenBase) {
 		return false
 	}
 	checkpointExpectsNoGap := b.WrittenBase > prevEnd && c.checkpointAt(expectedEnd) && !c.checkpointAt(b.Next())
@@ -158,7 +158,7 @@ func (c *Corrector) correctEpoch(b *block.Block, n Neighbours) {
 		next := n.Next
 		nextIsReliable := next != nil && !next.Legacy && next.Flaws == 0
 		neighboursAgree := n.PrevEpoch >= 0 && nextIsReliable && next.WrittenEpoch == n.PrevEpoch
-		if !neighboursAgree || InCheckpoint(c.Checkpoint, b.WrittenEpoch, b.Base) {
+		if !neighboursAgree || inCheckpoint(c.Checkpoint, b.WrittenEpoch, b.Base) {
 			return
 		}
 		right = n.PrevEpoch

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -132,7 +133,7 @@ func isNoticedLate(e *history.MetadataEvent, h *history.History, crashes []verdi
 	if e.Kind != history.BrokerFenced {
 		return false
 	}
-	fenced, _ := lists.Find(h.State.Brokers[e.Broker].Events, func(x kraft.BrokerEvent) bool { return x.Offset == e.Offset })
+	fenced, _ := lists.Find(h.State.Brokers[e.Broker].EventsIn(e.Offset, e.Offset), func(kraft.BrokerEvent) bool { return true })
 	isFenced := func(p model.Process) bool { return p.Broker == e.Broker && p.BrokerEpoch == fenced.BrokerEpoch }
 	return slices.ContainsFunc(crashes, func(c verdict.CrashEvent) bool {
 		return c.NoticedLate && e.TimeMs >= c.FromMs && slices.ContainsFunc(c.Processes, isFenced)
@@ -141,20 +142,9 @@ func isNoticedLate(e *history.MetadataEvent, h *history.History, crashes []verdi
 
 // describeBroker says what a change of a registration means. It returns false if the next change says it all.
 func describeBroker(m *moment, e *history.MetadataEvent, h *history.History) bool {
-	var before, after []kraft.BrokerEvent
-	for _, x := range h.State.Brokers[e.Broker].Events {
-		switch {
-		case x.Kind == kraft.Changed:
-		case x.Offset < e.Offset || x.FromSnapshot:
-			before = append(before, x)
-		case x.Offset > e.Offset:
-			after = append(after, x)
-		}
-	}
+	before, next := eventsAround(h.State.Brokers[e.Broker], e.Offset)
 	previous := lists.LastOrNil(before)
-	isNext := func(kind kraft.EventKind) bool {
-		return len(after) > 0 && after[0].Kind == kind && after[0].TimeMs < h.ToMs
-	}
+	isNext := func(kind kraft.EventKind) bool { return next != nil && next.Kind == kind && next.TimeMs < h.ToMs }
 	say := func(rank importance, text string) {
 		m.brokers = []int32{e.Broker}
 		m.rank = rank
@@ -197,6 +187,26 @@ func describeBroker(m *moment, e *history.MetadataEvent, h *history.History) boo
 		say(important, "left the cluster (unregistered)")
 	}
 	return true
+}
+
+// eventsAround returns the last two events of a broker before a metadata offset, and the first one after it. It leaves
+// out those that only change a registration.
+func eventsAround(b *kraft.Broker, offset int64) (before []kraft.BrokerEvent, next *kraft.BrokerEvent) {
+	const wanted = 2
+	for _, x := range slices.Backward(b.EventsIn(math.MinInt64, offset)) {
+		if x.Kind != kraft.Changed && (x.Offset < offset || x.FromSnapshot) {
+			before = slices.Insert(before, 0, x)
+		}
+		if len(before) == wanted {
+			break
+		}
+	}
+	for x := range lists.Pointers(b.EventsIn(offset+1, math.MaxInt64)) {
+		if x.Kind != kraft.Changed && !x.FromSnapshot {
+			return before, x
+		}
+	}
+	return before, nil
 }
 
 // joinMoments joins the brokers that did the same in one second, and the return of a broker with its election.

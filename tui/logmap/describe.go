@@ -2,7 +2,6 @@ package logmap
 
 import (
 	"fmt"
-	"sort"
 	"strings"
 
 	"kafsck/format/kraft"
@@ -38,11 +37,8 @@ func ShortName(file string) string {
 // "" if the metadata show neither.
 func describeElection(changes []kraft.Change, previous, epoch int32) string {
 	var leader, unclean *kraft.Change
-	from := sort.Search(len(changes), func(i int) bool { return changes[i].LeaderEpoch >= min(previous+1, epoch) })
-	to := sort.Search(len(changes), func(i int) bool { return changes[i].LeaderEpoch > epoch })
-	for c := range lists.Pointers(changes[from:max(from, to)]) {
-		isElection := c.LeaderWritten && c.Leader >= 0 && !c.Uncertain
-		if !isElection || c.LeaderEpoch > epoch {
+	for c := range lists.Pointers(kraft.ChangesBetween(changes, min(previous, epoch), epoch)) {
+		if isElection := c.LeaderWritten && c.Leader >= 0 && !c.Uncertain; !isElection {
 			continue
 		}
 		if c.LeaderEpoch == epoch {

@@ -43,9 +43,9 @@ func (h Holding) Remove(from, to int64) {
 
 // Lacks returns the parts of [from, to) that h has in none of the given epochs.
 func (h Holding) Lacks(from, to int64, epochs ...int32) []replica.Span {
-	have := spans.Clip(h[AnyEpoch], from, to)
+	have := spans.ClipSorted(h[AnyEpoch], from, to)
 	for _, epoch := range epochs {
-		have = append(have, spans.Clip(h[epoch], from, to)...)
+		have = append(have, spans.ClipSorted(h[epoch], from, to)...)
 	}
 	return spans.Gaps(spans.Merge(have), from, to)
 }
@@ -53,9 +53,11 @@ func (h Holding) Lacks(from, to int64, epochs ...int32) []replica.Span {
 // Without returns the records of h that other does not have.
 func (h Holding) Without(other Holding) Holding {
 	rest := Holding{}
-	for epoch, s := range h.All() {
-		for _, gap := range other.Lacks(s.From, s.To, epoch) {
-			rest.Add(epoch, gap.From, gap.To)
+	for epoch, list := range h {
+		for _, s := range list {
+			for _, gap := range other.Lacks(s.From, s.To, epoch) {
+				rest.Add(epoch, gap.From, gap.To)
+			}
 		}
 	}
 	return rest
@@ -97,13 +99,15 @@ func Intact(p *model.Partition, c *model.Copy) Holding {
 	if compacted && len(l.Lineage) > 0 {
 		// The cleaner can remove every batch of an epoch, but never those at the end of the log.
 		end := max(l.Lineage[len(l.Lineage)-1].To, min(cleaned, l.LogEndOffset))
+		written := spans.Merge(slices.Concat(slices.Collect(maps.Values(h))...))
 		for _, e := range slices.Backward(l.CredibleLoaded()) {
-			for _, hole := range h.Lacks(e.StartOffset, end, slices.Collect(maps.Keys(h))...) {
+			for _, hole := range spans.Gaps(spans.ClipSorted(written, e.StartOffset, end), e.StartOffset, end) {
 				h.Add(e.Epoch, hole.From, hole.To)
 			}
 			end = min(end, e.StartOffset)
 		}
 	}
+	lacking := Holding{}
 	for _, a := range l.Anomalies.Kept {
 		// A segment that lost its end in a crash leaves a gap too, but only where nothing was flushed or cleaned.
 		mayBeCleaned := p.Compacted() || (l.Sparse && !l.IsUnexplainedGap(a))
@@ -111,10 +115,13 @@ func Intact(p *model.Partition, c *model.Copy) Holding {
 		gap := (a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap) && !leftByCleaner
 		lacksRecords := gap || slices.Contains(damage, a.Kind)
 		if a.File == nil && a.From >= 0 && lacksRecords {
-			h.Remove(a.From, a.To)
+			lacking.Add(AnyEpoch, a.From, a.To)
 		}
 	}
-	return h
+	if len(lacking) == 0 {
+		return h
+	}
+	return h.Without(lacking)
 }
 
 func flushed(l *replica.Log) int64 {
@@ -129,6 +136,7 @@ func flushed(l *replica.Log) int64 {
 func afterStart(p *model.Partition, c *model.Copy) Holding {
 	l := c.Log
 	h := Intact(p, c)
+	end := int64(math.MaxInt64)
 	for _, a := range l.Anomalies.Kept {
 		if a.File != nil || l.Partition.LogDir.CleanShutdown || !slices.Contains(damage, a.Kind) {
 			continue
@@ -137,8 +145,11 @@ func afterStart(p *model.Partition, c *model.Copy) Holding {
 		isLast := a.Segment == len(l.Segments)-1
 		endsLog := isLast && a.Position+a.Length >= segment.Log.Size
 		if recovered := isLast || l.Segments[a.Segment+1].BaseOffset > flushed(l); recovered && !endsLog {
-			h.Remove(max(a.From, segment.BaseOffset), math.MaxInt64)
+			end = min(end, max(a.From, segment.BaseOffset))
 		}
+	}
+	if end < math.MaxInt64 {
+		h.Remove(end, math.MaxInt64)
 	}
 	h.Merge(belowSegments(p, c))
 	if s := p.UnexcusedOf(c); s.From < s.To {
