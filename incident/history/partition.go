@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 
 	"kafsck/broker/clusterstate"
 	"kafsck/format/kraft"
@@ -226,9 +227,15 @@ func (p *PartitionHistory) findUnclean(h *History) {
 // Join attaches the losses of a judged partition to its unclean elections.
 func (p *PartitionHistory) Join(x *model.Partition) {
 	p.Here = true
+	discarded := map[int][]model.Loss{} // by the index of the election
+	for l := range lists.Pointers(x.Losses) {
+		if l.Cause == model.CauseUnclean {
+			lists.AppendAt(discarded, p.lostBy(l), *l)
+		}
+	}
 	for u := range lists.Pointers(p.Unclean) {
 		if !u.SameLeader && p.Topic.RemovedAt < 0 {
-			p.joinOne(u, x)
+			p.joinOne(u, x, discarded[u.Index])
 		}
 	}
 	p.joinCrashes(x)
@@ -261,7 +268,7 @@ func (p *PartitionHistory) joinLostDisks(x *model.Partition) {
 	}
 }
 
-func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
+func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition, discarded []model.Loss) {
 	c := &p.Changes[u.Index]
 	tell := func(lost Lost, format string, args ...any) { u.Lost, u.Why = lost, fmt.Sprintf(format, args...) }
 	switch {
@@ -281,11 +288,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 		tell(LostUnknown, "the metadata is older than the logs")
 		return
 	}
-	for l := range lists.Pointers(x.Losses) {
-		if l.Cause == model.CauseUnclean && p.lostBy(l) == u.Index {
-			u.Losses = append(u.Losses, *l)
-		}
-	}
+	u.Losses = append(u.Losses, discarded...)
 	absent := model.AbsentHolders(x, c)
 	switch {
 	case u.hasLoss(commitment.Yes):
@@ -323,9 +326,10 @@ func equal(a, b *int64) bool { return a == nil && b == nil || a != nil && b != n
 // lostBy returns the election that discarded a loss, or -1. That is the first unclean election of another broker after
 // the newest epoch of the lost records.
 func (p *PartitionHistory) lostBy(l *model.Loss) int {
-	for _, u := range p.Unclean {
-		if l.Election != nil && p.Changes[u.Index].Offset == l.Election.Offset {
-			return u.Index
+	if l.Election != nil {
+		i := sort.Search(len(p.Unclean), func(i int) bool { return p.Changes[p.Unclean[i].Index].Offset >= l.Election.Offset })
+		if i < len(p.Unclean) && p.Changes[p.Unclean[i].Index].Offset == l.Election.Offset {
+			return p.Unclean[i].Index
 		}
 	}
 	if len(l.Epochs) == 0 || l.Election != nil {

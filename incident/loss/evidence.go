@@ -33,10 +33,15 @@ func prove(l *model.Loss, proofs ...commitment.Evidence) {
 // the offsets that it covers, and one that another of its kind covers entirely is dropped.
 func joinEvidence(list, later []commitment.Evidence) []commitment.Evidence {
 	list = slices.Clone(list)
+	positions := map[commitment.Evidence]int{}
+	for i, e := range slices.Backward(list) {
+		positions[proofOf(e)] = i
+	}
 	for _, e := range later {
-		i := slices.IndexFunc(list, func(x commitment.Evidence) bool { return proofOf(x) == proofOf(e) })
+		i, isListed := positions[proofOf(e)]
 		switch {
-		case i < 0:
+		case !isListed:
+			positions[proofOf(e)] = len(list)
 			list = append(list, e)
 		case e.Kind == commitment.LaterRecordKind: // a later record proves everything that an earlier one proved
 			e.From = list[i].From

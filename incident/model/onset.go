@@ -76,9 +76,7 @@ func (p *Partition) leaderlessSinceMs(e *Election) int64 {
 // InSyncMs returns when all replicas were first in sync in a leader epoch or a later one, from sinceMs on. It is 0 if
 // they have not been.
 func (p *Partition) InSyncMs(epoch int32, sinceMs int64) int64 {
-	c, _ := lists.Find(p.Changes, func(c kraft.Change) bool {
-		return c.LeaderEpoch >= epoch && c.TimeMs >= sinceMs && isComplete(&c)
-	})
+	c, _ := lists.Find(kraft.ChangesFrom(p.Changes, epoch), func(c kraft.Change) bool { return c.TimeMs >= sinceMs && isComplete(&c) })
 	return c.TimeMs
 }
 

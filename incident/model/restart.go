@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/broker/processes"
+	"kafsck/format/kraft"
 	"kafsck/format/serverlog"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -20,16 +21,11 @@ func (p *Partition) Processes() processes.Replicas {
 
 // FormerLeader returns the process that last led the partition before a leader epoch, or nil.
 func (p *Partition) FormerLeader(epoch int32) *Run {
-	for _, c := range slices.Backward(p.Changes) {
-		if c.LeaderEpoch >= epoch || c.Leader < 0 {
-			continue
+	earlier := p.Changes[:len(p.Changes)-len(kraft.ChangesFrom(p.Changes, epoch))]
+	for _, c := range slices.Backward(earlier) {
+		if c.Leader >= 0 {
+			return p.Processes().Timeline.At(c.Leader, c.Offset)
 		}
-		for _, run := range slices.Backward(p.Cluster.Runs[c.Leader]) {
-			if run.Registered.Offset <= c.Offset {
-				return &run
-			}
-		}
-		break
 	}
 	return nil
 }

@@ -46,6 +46,7 @@ type Placement struct {
 	// window has the leader's blocks with the offsets [from, to).
 	window   []block.Block
 	from, to int64
+	wanted   int // blocks of the last window
 	// timestamps has the records of the block that was decoded last, by offset. It is nil if that failed.
 	timestamps   map[int64]int64
 	decoded      block.Block
@@ -137,6 +138,8 @@ func (p *Placement) leaderLacks(r Record) bool {
 
 // list moves the window to an offset, and reports whether it could.
 func (p *Placement) list(from int64) bool {
+	// A caller may ask for only a few records, as for each of many damaged places, so the windows begin small.
+	p.wanted = min(2*p.wanted+1, windowBlocks)
 	p.window = p.window[:0]
 	p.from = from
 	p.to = from
@@ -150,7 +153,7 @@ func (p *Placement) list(from int64) bool {
 			p.to = b.Next()
 		}
 		size += b.Length
-		if len(p.window) == windowBlocks || (size >= windowBytes && len(p.window) > 0) {
+		if len(p.window) == p.wanted || (size >= windowBytes && len(p.window) > 0) {
 			return true
 		}
 	}
