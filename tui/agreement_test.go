@@ -137,13 +137,23 @@ func flipBit(t *testing.T, dir string, nth int) {
 
 // Where the text says NO DAMAGE or DELETED, nothing else may say OK.
 func TestOneVerdictWithoutAnAllClear(t *testing.T) {
-	for dir, want := range map[string]string{
-		fixture.Unpack(t, "unclean-election/stage-b/broker-1"): "NO DAMAGE ",
-		fixture.Unpack(t, "deleted/deleted"):                   "DELETED ",
-	} {
-		if got := agreedHeadline(t, dir); !strings.HasPrefix(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
+	if got := agreedHeadline(t, fixture.Unpack(t, "deleted/deleted")); !strings.HasPrefix(got, "DELETED ") {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A script that reads only the class and the headline must not take an intact disk for a permission to start.
+func TestAWarningAgainstAStartIsTheHeadlineOfTheJSON(t *testing.T) {
+	dir := fixture.Unpack(t, "unclean-election/stage-b/broker-1")
+	code, text := run(dir)
+	if code != 2 || !strings.HasPrefix(text, "DO NOT START ") || !strings.Contains(text, "\nNO DAMAGE ") {
+		t.Errorf("exit code %d:\n%s", code, text)
+	}
+	if code, lines := run("--json", dir); code != 2 || !strings.Contains(lines, `"class":"undetermined","headline":"DO NOT START `) {
+		t.Errorf("exit code %d:\n%s", code, lines)
+	}
+	if browser, _ := tui.Headline(t, dir); !strings.HasPrefix(browser, "NO DAMAGE") {
+		t.Errorf("the browser says %q", browser)
 	}
 }
 
