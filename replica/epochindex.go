@@ -6,8 +6,8 @@ import "kafsck/epoch"
 // epoch with each election, so code that asks for each batch, loss or epoch has to ask here.
 type EpochIndex struct {
 	*epoch.Index // of Lineage
-	// Known combines the batches with Credible, and Loaded with CredibleLoaded.
-	Known, Loaded epoch.Starts
+	// Known combines the batches with Credible, and AfterLoad with CredibleLoaded.
+	Known, AfterLoad epoch.Starts
 
 	loaded epoch.Cache
 	source epochSource
@@ -43,7 +43,7 @@ func (l *Log) Epochs() *EpochIndex {
 	if l.Corrected != nil {
 		x.loaded = l.load(l.Corrected)
 	}
-	x.Known, x.Loaded = x.StartsWith(l.Credible()), x.StartsWith(x.loaded)
+	x.Known, x.AfterLoad = x.StartsWith(l.Credible()), x.StartsWith(x.loaded)
 	l.epochIndex.Store(x)
 	return x
 }

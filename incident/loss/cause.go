@@ -158,7 +158,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 	crash := p.PendingCrash()
 	crashed := crash != nil && crash.Shortest != nil
 	if log == p.Ruling.LeaderCopy && !crashed {
-		if start, ok := log.Log.Epochs().Loaded.AtOrAfter(e); ok {
+		if start, ok := log.Log.Epochs().AfterLoad.AtOrAfter(e); ok {
 			return start, true
 		}
 		return log.Log.LogEndOffset, true

@@ -11,7 +11,7 @@ import (
 // others take it as evidence, and so read replica.Log.Credible, or Extent.Listed for its first entry.
 var mayReadStoredEpochs = map[string][]string{
 	"they judge the file, or correct batch headers by it": {
-		"replica/credible.go", "replica/read.go", "replica/pass.go", "replica/quick.go", "replica/shortruns.go",
+		"replica/credible.go", "replica/epochindex.go", "replica/read.go", "replica/pass.go", "replica/quick.go", "replica/shortruns.go",
 		"incident/compare/checkpoint.go", "incident/compare/epochs.go", "incident/compare/retries.go",
 		"replica/placement/log.go",
 	},
