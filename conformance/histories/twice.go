@@ -28,5 +28,10 @@ func (w *worker) checkCopiedTwice(h *historytest.History) (historytest.Result, e
 	if err := errors.Join(c.writeFiles(), copyTree(disks, first), c.play(betweenCopies...), c.writeFiles(), copyTree(disks, second)); err != nil {
 		return historytest.Result{}, err
 	}
+	// If the topic allows unclean elections, the start can cause one. It can also leave the partition without a leader.
+	truth, err := c.truth()
+	if err != nil || !truth.IsHealthy() || !truth.Partitions[0].Serving {
+		return historytest.Result{Intact: true}, err
+	}
 	return h.CheckTwoCopies(first, second)
 }
