@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from measure import MAX_REREAD, MAX_RSS_MIB, Run, build_generator, spawn
-from powercut import evict
+from quick import evict
 
 TIMEOUT = 3600  # seconds
 MAX_AFTER_EXPORT = 2

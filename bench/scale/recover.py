@@ -12,7 +12,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from powercut import cut_power
+from growth import cut_power
 
 MAX_RATIO = 2
 MAX_REQUESTS = 3
