@@ -60,7 +60,7 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 			x = *same
 			x.Transaction = t
 			x.Uncertain = j.uncertain(c.Copy, &x)
-		case ref != nil && ref.Copy.Log.LogEndOffset >= c.Copy.Log.LogEndOffset && ref.Copy.Log.LogStartOffset <= t.First:
+		case ref != nil && supersedes(ref.Copy, c.Copy, &t):
 			x.Why = fmt.Sprintf("the transaction is not open on broker %s, whose log reaches offset %d, so this replica lags or lacks the marker", ref.Copy.Broker.Name, ref.Copy.Log.LogEndOffset-1)
 			x.Uncertain = j.uncertain(c.Copy, &x)
 			if !j.onlyHanging && c.Copy.Log.DivergesFrom(ref.Copy.Log) { // the reference may never have had these records
@@ -76,6 +76,12 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 		}
 		c.Open = append(c.Open, x)
 	}
+}
+
+// supersedes reports whether the reference shows that a transaction which is open in c has ended. For an earlier copy of a broker,
+// that holds even after retention has removed the transaction, because no consumer reads that copy.
+func supersedes(ref, c *model.Copy, t *transactions.Transaction) bool {
+	return ref.Log.LogEndOffset >= c.Log.LogEndOffset && (c.IsEarlier || ref.Log.LogStartOffset <= t.First)
 }
 
 // mayFetchMarker reports whether the marker can have been in an end that this replica has lost or not fetched yet. A
