@@ -151,8 +151,10 @@ func (o *operator) wantAddress(out historytest.Output) error {
 }
 
 // wantSuccess is the law that a repair which leaves only the start exits with 0, after one fault that has cost no record.
+// An empty disk is exempt: a missing mount looks the same, so a script must not go on to the start.
 func (o *operator) wantSuccess(out historytest.Output, printed []step) {
-	isReady := len(printed) > 0 && printed[0].Kind == "start"
+	isEmptied := slices.ContainsFunc(o.history.Script, func(event string) bool { return strings.HasPrefix(event, "wipe ") })
+	isReady := len(printed) > 0 && printed[0].Kind == "start" && !isEmptied
 	if isReady && out.Code != 0 && hasSingleFault(o.history.Script) && !o.history.HasLoss() {
 		o.result.Violate("step/exit-code", "nothing is lost, and the repair offers the start, but exits with %d", out.Code)
 	}
