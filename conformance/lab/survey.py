@@ -1,6 +1,6 @@
 """python3 survey.py KAFSCK-RESTORE LIBS WORK PORT
 
-Asks a live cluster what kafsck --bootstrap-server asks, in four states, and compares the answers with what was done to it.
+Asks a live cluster what kafsck --bootstrap-server asks, in five states, and compares the answers with what was done to it.
 The brokers' request logs have to show that each kind of request has succeeded. The answers go to WORK/answers.jsonl."""
 
 import json
@@ -63,6 +63,19 @@ def stuck_follower(lab: Cluster, surveyor: Surveyor) -> None:
     lab.start(2)
     lab.until("the answer to show no progress", lambda: surveyor.ask(2, {})["Partitions"]["stuck-0"].get("StuckAt") == 0, PATIENCE)
     lab.call("deleteTopic", topic="stuck")
+
+
+def follower_in_sync(lab: Cluster, surveyor: Surveyor) -> None:
+    """DONE needs the follower's own end, and the leader's high watermark."""
+    lab.create("synced", {0: [1, 2]})
+    lab.produce("synced", "copied-", 5)
+
+    def has_all() -> bool:
+        partition = surveyor.ask(2, {})["Partitions"]["synced-0"]
+        return bool(partition.get("OwnEnd") == 5 and partition["Log"].get("HighWatermark") == 5)
+
+    lab.until("the answer to show the follower's end", has_all, PATIENCE)
+    lab.call("deleteTopic", topic="synced")
 
 
 def stopped_leader(lab: Cluster, surveyor: Surveyor) -> None:
@@ -138,7 +151,7 @@ def main(program: str, libs: str, work: str, port: str) -> None:
     lab = LoggingCluster(work, libs, nodes=[1, 2], port=int(port), dirs=2, controller=9, dynamic=True, config=config, quiet=True)
     try:
         lab.up()
-        for state in (stuck_follower, stopped_leader, no_leader, offline_directory):
+        for state in (stuck_follower, follower_in_sync, stopped_leader, no_leader, offline_directory):
             state(lab, Surveyor(program, lab))
     finally:
         lab.down()
