@@ -18,7 +18,7 @@ var (
 	// example matches what is run of a page, in order: a recording to unpack, a command that only prepares the
 	// next block, a console block, or a command in the text that names an example's folder. CONTRIBUTING.md explains them.
 	example = regexp.MustCompile("(?m)^<!-- recording: (\\S+) (\\S+) -->$|^<!-- prepare: (.*) -->$|^```console\n((?s:.*?))^```$|" +
-		"`(kafsck (?:[^`]* )?(?:incident|bundles|disks|out/salvaged)(?:/\\S*)?)`")
+		"`(kafsck (?:[^`]* )?(?:incident|my-cluster|bundles|disks|out/salvaged)(?:/\\S*)?)`")
 
 	shownCommand = regexp.MustCompile("(?m)(?:`|^ *(?:\\$ )?)kafsck ([^`\n|;]*)")
 	longFlag     = regexp.MustCompile(` --([a-z][a-z-]*)`)
