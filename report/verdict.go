@@ -89,10 +89,6 @@ func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *page.Paths) {
 		l.Stated = f.Stated
 	}
 	l.KeepStopped = brokerIDsOf(runbook.KeptStopped(list, c))
-	if word, brokers := runbook.Warning(list); c.HoldsStart() && l.Class == verdict.OK.String() {
-		l.Class = verdict.Undetermined.String()
-		l.Headline = word + " " + brokers
-	}
 	l.Done = verdict.AboveFailOn(c).IsDone()
 	j.comparisons(&c.Asked)
 	j.closing(c.Closing)
@@ -102,10 +98,7 @@ func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *page.Paths) {
 func verdictLineOf(c *verdict.Case) verdictLine {
 	c = verdict.AboveFailOn(c)
 	first := narrate.Headlines(c)[0]
-	class := c.Class()
-	if first.Closing || first.BeforeRepair {
-		class = max(class, first.Class)
-	}
+	class := max(c.Class(), first.Class)
 	l := verdictLine{"verdict", class.String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
 		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen, nil, false}
 	for _, e := range c.Events() {

@@ -142,18 +142,23 @@ func TestOneVerdictWithoutAnAllClear(t *testing.T) {
 	}
 }
 
-// A script that reads only the class and the headline must not take an intact disk for a permission to start.
-func TestAWarningAgainstAStartIsTheHeadlineOfTheJSON(t *testing.T) {
+// Whoever reads only the headline must not take an intact disk for a permission to start.
+func TestAWarningAgainstAStartIsTheHeadlineOfEveryOutput(t *testing.T) {
 	dir := fixture.Unpack(t, "unclean-election/stage-b/broker-1")
 	code, text := run(dir)
-	if code != 2 || !strings.HasPrefix(text, "DO NOT START ") || !strings.Contains(text, "\nNO DAMAGE ") {
+	const want = "DO NOT START broker 1 yet: it was the last in-sync replica"
+	isSaidOnce := strings.HasPrefix(text, want) && strings.Count(text, "DO NOT START") == 1
+	if code != 2 || !isSaidOnce || !strings.Contains(text, "\nNO DAMAGE ") {
 		t.Errorf("exit code %d:\n%s", code, text)
 	}
-	if code, lines := run("--json", dir); code != 2 || !strings.Contains(lines, `"class":"undetermined","headline":"DO NOT START `) {
+	if code, lines := run("--json", dir); code != 2 || !strings.Contains(lines, `"class":"undetermined","headline":"`+want) {
 		t.Errorf("exit code %d:\n%s", code, lines)
 	}
-	if browser, _ := tui.Headline(t, dir); !strings.HasPrefix(browser, "NO DAMAGE") {
+	if browser, _ := tui.Headline(t, dir); !strings.HasPrefix(browser, want) {
 		t.Errorf("the browser says %q", browser)
+	}
+	if code, text := run("report", "--out", filepath.Join(t.TempDir(), "report.md"), dir); code != 0 || !strings.HasPrefix(text, want) {
+		t.Errorf("the report exits with %d:\n%s", code, text)
 	}
 }
 

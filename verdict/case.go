@@ -81,9 +81,10 @@ type Case struct {
 	replacements, forAcks []replacement
 	headings              headings
 
-	// doubt and holdsStart are set by WithDoubt and WithHeldStart.
-	doubt      string
-	holdsStart bool
+	// doubt, startWarning and holdsStart are set by WithDoubt, WithStartWarning and WithHeldStart.
+	doubt        string
+	startWarning StartWarning
+	holdsStart   bool
 
 	status Status
 	counts [classes]int // counts findings for Damaged and Warning, and partitions for the other classes
@@ -242,8 +243,10 @@ func (c *Case) Status() Status {
 	return s | StatusOf(false, s == 0 && c.holdsStart)
 }
 
-// HoldsStart reports whether the steps warn against a start, whatever the files show.
-func (c *Case) HoldsStart() bool { return c.holdsStart }
+// StartWarning returns the runbook's warning against a start if no fault is found, so that it is the answer.
+func (c *Case) StartWarning() (w StartWarning, isAnswer bool) {
+	return c.startWarning, c.startWarning.Word != "" && AboveFailOn(c).Class() == OK
+}
 
 // Class returns the worst class that applies.
 func (c *Case) Class() Class { return append(c.Classes(), OK)[0] }

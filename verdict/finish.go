@@ -82,6 +82,16 @@ func WithDoubt(c *Case, doubt string) *Case {
 	return &v
 }
 
+// StartWarning is DO NOT START, and the rest of that sentence.
+type StartWarning struct{ Word, Text string }
+
+// WithStartWarning returns a verdict whose headline is no all-clear, because a reader would take that for a permission to start.
+func WithStartWarning(c *Case, w StartWarning) *Case {
+	v := *c
+	v.startWarning = w
+	return &v
+}
+
 // WithHeldStart returns a verdict that does not exit with 0, because a script would take that for a permission to start.
 func WithHeldStart(c *Case) *Case {
 	v := *c

@@ -208,14 +208,15 @@ func (w *Session) stepLines() (lines []string) {
 	return lines
 }
 
-// NeedsAttention reports whether the verdict has found anything, or an incident is open. That other brokers are missing
-// is not enough, because browsing needs none of them.
+// NeedsAttention reports whether the verdict has found anything, a start is unsafe, or an incident is open. That other brokers are
+// missing is not enough, because browsing needs none of them.
 func (w *Session) NeedsAttention() bool {
 	v := w.verdict()
 	inIncident := w.Source.Commands.Folder != nil || len(w.Source.Commands.Unfinished) > 0
 	hasDeleted := narrate.WayBack{Remains: &v.Remains}.DeletedSentence() != ""
 	hasFinding := v.Class() != verdict.OK || v.Seen.Unclean > 0 || hasDeleted
-	return inIncident || hasFinding
+	_, warnsOfStart := v.StartWarning()
+	return inIncident || hasFinding || warnsOfStart
 }
 
 // Advice returns the brokers to keep stopped and, once all partitions are analysed, the next step.

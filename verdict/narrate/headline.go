@@ -95,6 +95,8 @@ type Headline struct {
 	BeforeRepair bool
 	// Stall marks the headline about consumers that wait. Its class is OK, because a rolling restart can cause it.
 	Stall bool
+	// StartWarning marks DO NOT START above an all-clear. Its class is Undetermined, and Text continues the sentence of Word.
+	StartWarning bool
 }
 
 // HeadlineOf returns the headline of one class.
@@ -129,7 +131,15 @@ func Headlines(v *verdict.Case) (list []Headline) {
 	if len(v.Stalls) > 0 && v.Class() <= verdict.Warning {
 		list = slices.Insert(list, 0, Headline{Level: LevelWarning, Word: blockedWord, Text: stallSentence(v.Stalls), Stall: true})
 	}
-	return withClosing(v, withLossBeforeRepair(v, list))
+	return withStartWarning(v, withClosing(v, withLossBeforeRepair(v, list)))
+}
+
+func withStartWarning(v *verdict.Case, list []Headline) []Headline {
+	w, isAnswer := v.StartWarning()
+	if !isAnswer || list[0].Class > verdict.Warning {
+		return list
+	}
+	return slices.Insert(list, 0, Headline{Class: verdict.Undetermined, Level: LevelWarning, Word: w.Word, Text: w.Text, StartWarning: true})
 }
 
 // withLossBeforeRepair keeps a loss in the headlines after a repair has lowered the high watermark that showed it.
@@ -164,6 +174,9 @@ func stallSentence(stalls []*model.Stall) string {
 
 // Sentence returns the headline with its status word and the brokers that hold the records, without a full stop.
 func (h Headline) Sentence(v *verdict.Case) string {
+	if h.StartWarning {
+		return h.Word + " " + h.Text
+	}
 	if h.Class >= verdict.Repairable && !h.Closing && !h.BeforeRepair {
 		return h.Word + ": " + h.Text + heldAndApart(*v.Totals(h.Class))
 	}

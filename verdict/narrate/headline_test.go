@@ -36,3 +36,15 @@ func TestClosedNamesUncomparedKeys(t *testing.T) {
 		t.Errorf("got %s %s", h.Word, h.Text)
 	}
 }
+
+func TestAStartWarningIsTheHeadlineOnlyWithoutAFault(t *testing.T) {
+	w := verdict.StartWarning{Word: "DO NOT START", Text: "broker 1 yet"}
+	intact := verdict.WithStartWarning(new(verdict.Case), w)
+	list := narrate.Headlines(intact)
+	if len(list) != 2 || list[0].Sentence(intact) != "DO NOT START broker 1 yet" || list[0].Class != verdict.Undetermined {
+		t.Errorf("without a fault, got %+v", list)
+	}
+	if list := narrate.Headlines(verdict.WithStartWarning(&verdict.Case{Unread: 1}, w)); list[0].Class != verdict.NotRead {
+		t.Errorf("after a failed read, got %+v", list)
+	}
+}

@@ -91,6 +91,9 @@ func Decide(s State, q Question) *Answer {
 		a.Case = verdict.WithOpenSteps(s.Case)
 	}
 	a.Case = verdict.WithDoubt(a.Case, list.Doubt())
+	if word, text := Warning(list); s.Verb == "" && word == doNotStart {
+		a.Case = verdict.WithStartWarning(a.Case, verdict.StartWarning{Word: word, Text: text})
+	}
 	switch {
 	case q.Verb != "":
 	case ForbidsStart(list):
