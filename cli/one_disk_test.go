@@ -64,6 +64,8 @@ func TestStepsFollowFromWhatTheStartDoes(t *testing.T) {
 		steps, says     string
 	}{
 		{"kill", killed, nil, 0, start, "kafsck prestart LOGDIR"},
+		{"clean stop", "unlimited-retention/stopped/broker-1", nil, 2, "partitions-led ends-kept start", "kafsck --quick on its log directories"},
+		{"clean stop, short log", "unlimited-retention/stopped/broker-1", editing("orders-1/*.log", -1, firstHalf), 3, refetch, "nothing was truncated"},
 		{"short log", killed, editing("orders-1/*.log", -1, firstHalf), 1, start, "^DAMAGED"},
 		{"short compacted log", killed, editing("users-0/*.log", -1, firstHalf), 1, start, "!cleaner"},
 		{"short transactional log", killed, editing("payments-0/*.log", -1, firstHalf), 1, start, "!hang"},

@@ -37,8 +37,12 @@ func (r *runbook) rejoin(b model.BrokerRef) {
 	r.refetchOwn(b)
 	r.offerRefetch(b)
 	r.refetchMetadata(b)
+	endsWithStart := r.endsWithStart()
 	r.startFetching(b, func() {
-		r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
+		s := r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
+		if endsWithStart {
+			s.GoOn("kafsck --quick on its log directories then shows whether it has truncated any saved records.")
+		}
 	})
 	r.replaceVoters(disks)
 	if r.hasAnswer() {
@@ -47,6 +51,9 @@ func (r *runbook) rejoin(b model.BrokerRef) {
 		return
 	}
 	r.adviseAfterLoss(false)
+	if endsWithStart {
+		return
+	}
 	s := r.add(steps.Inspect, "check the start", r.toStart, "Check that nothing was truncated.")
 	s.GoOn(words.When(!r.list.Has(steps.Keep), r.explainOwnDirs()))
 	s.GoOn("If prestart had --out DIR, add DIR.")
@@ -57,6 +64,13 @@ func (r *runbook) rejoin(b model.BrokerRef) {
 		s.GoOn("If a moved partition does not get in sync, give kafsck the leader's log directory and ASIDE.")
 	}
 	r.recordOwnCrash()
+}
+
+// endsWithStart reports whether the start needs no step that checks it. Such a check prevents nothing, because the file of kafsck
+// prestart stays if it has truncated records. So it is a step only if the disk, or a step that changes it, gives a reason for one.
+func (r *runbook) endsWithStart() bool {
+	hasOtherStep := slices.ContainsFunc(r.list, func(s steps.Step) bool { return s.Condition == nil })
+	return !r.hasAnswer() && !hasOtherStep && r.judgement().IsOrdinaryRestart()
 }
 
 // keepBeforeStart adds the keeping of the ends. If the leaders are known to have them, the start does not depend on its result.

@@ -36,6 +36,17 @@ func (j *Judgement) StartConditions() []decision.Condition {
 	return slices.Concat(list, j.markerSpared(), j.spaceFree())
 }
 
+// IsOrdinaryRestart reports whether a broker on the route OneDisk has stopped cleanly, and nothing on its disk gives a reason to
+// expect that the start truncates or refetches a log.
+func (j *Judgement) IsOrdinaryRestart() bool {
+	hasLostRecords := func(x verdict.OwnLog) bool { return x.EndsEarly() || x.IsTorn || x.IsCutByRepair }
+	wasTruncated := func(x verdict.OwnLog) bool { return len(x.TruncatedFiles) > 0 }
+	logs := j.facts.Case.Restart.OwnLogs
+	areLogsWhole := !slices.ContainsFunc(logs, hasLostRecords) && !slices.ContainsFunc(logs, wasTruncated)
+	stoppedInOrder := j.facts.Metadata.OneDisk.HasCleanMarker && j.facts.Case.Seen.Unclean == 0
+	return stoppedInOrder && areLogsWhole && len(j.StartConditions()) == 1
+}
+
 // StopConditions returns what has to hold before the one broker among the inputs is stopped.
 func (j *Judgement) StopConditions() []decision.Condition {
 	list := []decision.Condition{{Kind: decision.OthersInSync}}
