@@ -44,13 +44,13 @@ func newDemoCommand(a *console.App) *cobra.Command {
 		Long: `Walk through an incident recorded on a real Kafka 4.3.1 cluster: an unclean
 leader election that cost 100 acknowledged records. The brokers' directories are
 embedded in this program, and every answer is computed from them as it runs.
+--extract writes them to DIR, so that you can try the commands. It writes another
+example if EXAMPLE, or else DIR itself, names one:
+` + listExamples() + `
 
---extract writes the directories to DIR, so that you can try the commands. It writes
-another of the manual's examples if EXAMPLE, or else DIR itself, names one:
-  ` + strings.Join(demodata.Examples, ", ") + `
-Their records do not age: without other brokers, kafsck judges them as on 2027-01-01.
---tui opens them in the browser, with a one-screen tour.
---json prints the JSON Lines of "kafsck loss" for them.` + exitHelp(
+The examples' records do not age: without other brokers, kafsck takes 2027-01-01 as today.
+--tui opens the incident in the browser, with a one-screen tour.
+--json prints the JSON Lines of "kafsck loss" for it.` + exitHelp(
 			"0  done",
 			"4  DIR exists and is not empty"),
 		Example: `  kafsck demo
@@ -210,6 +210,14 @@ func demoSession(ctx context.Context, sub *console.App, r *request.Request, acks
 		return nil, err
 	}
 	return openCase(ctx, sub, r.For("loss", demoName), c, &input.Options{}, incident.Options{Compare: true, Acks: acks})
+}
+
+func listExamples() string {
+	var rows []string
+	for _, name := range demodata.Examples {
+		rows = append(rows, fmt.Sprintf("  %-16s %s", name, demodata.Descriptions[name]))
+	}
+	return strings.Join(rows, "\n")
 }
 
 // runExtract writes the recorded directories to dir. It takes those of the demo unless an example has the given name.

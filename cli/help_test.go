@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/cli/console"
+	"kafsck/cli/demodata"
 	"kafsck/internal/buildinfo"
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
@@ -168,6 +169,24 @@ func TestMainHelpShowsRealOutput(t *testing.T) {
 		command := strings.Replace(m[1], "--nodes", "--via 'sh -c' --nodes", 1)
 		if out := runShown(t, dir, command, exit.Findings); !strings.Contains("\n"+out, "\n"+m[2]) {
 			t.Errorf("%s does not print %q:\n%s", command, m[2], out)
+		}
+	}
+}
+
+func TestHelpSaysWhatLossAndHistoryAnswer(t *testing.T) {
+	_, help, _ := kafsck("--help")
+	for _, row := range []string{`loss +Show which records are lost`, `history +Show leaders`} {
+		if !regexp.MustCompile(row).MatchString(help) {
+			t.Errorf("no row matches %q:\n%s", row, help)
+		}
+	}
+}
+
+func TestHelpOfDemoDescribesEachExample(t *testing.T) {
+	_, help, _ := kafsck("demo", "--help")
+	for _, name := range demodata.Examples {
+		if !regexp.MustCompile(`\n  ` + name + ` +\w`).MatchString(help) {
+			t.Errorf("%s has no description:\n%s", name, help)
 		}
 	}
 }

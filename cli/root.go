@@ -47,11 +47,9 @@ or archive of those. No cluster is needed. Only recover, repair and prestart cha
   kafsck diff incident
       DIFFER unclean-demo-0 forks at offset 100: 100 records only on broker 1, …
 
-  Find a record, or browse them all with "kafsck tui incident":
+  Find a record ("kafsck tui incident" browses them), repair a checkpoint, or recover over ssh:
   kafsck grep onlyleader-42 incident
       unclean-demo-0  offset 141  epoch 0  broker 1  2026-11-30T01:52:09.418Z  (not on the leader) …
-
-  Repair a damaged checkpoint, or recover a cluster over ssh:
   kafsck repair disks/broker-1/orders-0/leader-epoch-checkpoint --yes
       REPAIRED disks/broker-1/orders-0/leader-epoch-checkpoint; no record is lost
   kafsck recover incident-1 --nodes nodes.txt

@@ -24,11 +24,10 @@ func verbGroups() []verbGroup {
 	return []verbGroup{
 		{"Everyday commands", []newCommand{
 			newVerdictCommand, newEpochsCommand, newDiffCommand, newGrepCommand, newTUICommand, newRepairCommand, newRecoverCommand,
-			newCollectCommand, newDumpCommand, newExportCommand,
+			newLossCommand, newHistoryCommand, newCollectCommand, newDumpCommand, newExportCommand,
 		}},
 		{otherCommands, []newCommand{
-			newHistoryCommand, newLossCommand, newReportCommand,
-			newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newUsageCommand, newSalvageCommand, newPrestartCommand,
+			newReportCommand, newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newUsageCommand, newSalvageCommand, newPrestartCommand,
 			newManifestCommand, newMergeCommand, newExplainCommand, newDemoCommand, newCompletionCommand,
 		}},
 	}

@@ -48,6 +48,16 @@ var examples []byte
 // Examples are the names of the other recordings that the manual uses.
 var Examples = []string{"healthy", "power-cut", "deleted-topic", "recreated-topic", "stranded-groups", "restored"}
 
+// Descriptions says what each of Examples shows.
+var Descriptions = map[string]string{
+	"healthy":         "a cleanly stopped cluster without a fault",
+	"power-cut":       "three brokers that lost power at once, before their start",
+	"deleted-topic":   "a deleted topic whose files are still there",
+	"recreated-topic": "that cluster after the topic was created again",
+	"stranded-groups": "consumer groups after an unclean election",
+	"restored":        "a loss, with the receipt of its restore",
+}
+
 // Example returns the files of one of Examples.
 func Example(name string) (fs.FS, error) {
 	decoder, err := zstd.NewReader(nil)
