@@ -97,7 +97,7 @@ func TestRepairsComeBeforeElections(t *testing.T) {
 	rewrite(t, dir+"/broker-1/div-unclean-shorter-0/leader-epoch-checkpoint", func([]byte) []byte { return []byte("x\n") })
 	expectProse(t, "predict leader --full", dir, 1, "Keep brokers 1 and 2 stopped.*plan the repair", "![Ss]tart broker 1.*plan the repair")
 	expectProse(t, "predict leader --out "+filepath.Join(t.TempDir(), "elections"), dir, 1, "repair plan", "![Ss]tart broker 1.*repair plan")
-	expectProse(t, "predict leader --partition div-multi-0", dir, 1, ` 1[.] Only some partitions were judged`, "![Ss]tart broker 1")
+	expectProse(t, "predict leader --partition div-multi-0", dir, 1, ` 1[.] Only some partitions were checked`, "![Ss]tart broker 1")
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	expectProse(t, "repair plan --out "+plan, dir, 1, "rewrite-epochs", "truncate")
 	out := filepath.Join(t.TempDir(), "repaired")

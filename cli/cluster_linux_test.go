@@ -162,7 +162,7 @@ func TestOnlyCopiesAreSavedBeforeTheStart(t *testing.T) {
 func TestRepairKeepsAllThatTheStartTruncates(t *testing.T) {
 	b := newAskedBroker(t).own()
 	b.forkAt(840)
-	b.expect("repair", 1, "PLAN keep the ends", "!Start broker 2")
+	b.expect("repair", 1, "PLAN save the newest records", "!Start broker 2")
 	b.expect("repair --yes", 1, "LOST", "KEPT the ends", "Start broker 2", "!kafsck prestart /")
 	b.expect("verdict", 1, "Start broker 2", "!kafsck export")
 }

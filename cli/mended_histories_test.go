@@ -57,7 +57,7 @@ func TestUnprovedAbortComesAfterAnExport(t *testing.T) {
 // The controller went down with both brokers, so the metadata still have the replica in the ISR.
 func TestReplicaThatKafkaCanElectIsNotMovedAside(t *testing.T) {
 	folder := inFolder(t, mendedHistory(t, "missed-tombstone-all-down"))
-	expectProse(t, "verdict --down 1", folder, 1, "The start does not cure orders-0", "!mv -- ")
+	expectProse(t, "verdict --down 1", folder, 1, "The start does not correct orders-0", "!mv -- ")
 }
 
 func TestEmptyBrokerThatKafkaWouldElectIsNotStarted(t *testing.T) {

@@ -100,7 +100,7 @@ func TestRepairOnOneDiskLeavesARefetchedLogAlone(t *testing.T) {
 	damaged := contentsOf(t, filepath.Join(dir, "orders-1"))
 	expectProse(t, "repair --yes", dir, 1, "^REPAIRED", "fetched again instead", "kafsck prestart .* Move orders-1 aside.* Start broker 2")
 	requireSameContents(t, "orders-1", contentsOf(t, filepath.Join(dir, "orders-1")), damaged)
-	expectProse(t, "prestart", dir, 0, "no end is left out")
+	expectProse(t, "prestart", dir, 0, "nothing is left to save")
 }
 
 func TestRepairOfAVoterWithoutItsVoteChecksTheQuorumFirst(t *testing.T) {
@@ -119,14 +119,14 @@ func TestRepairCanBeUndoneAfterPrestart(t *testing.T) {
 	expectProse(t, "prestart", dir, 0)
 	expectProse(t, "repair --yes", dir, 0, "^REPAIRED")
 	removing("prestart-*", 0)(t, dir)
-	expectProse(t, "prestart", dir, 0, "no end is left out")
+	expectProse(t, "prestart", dir, 0, "nothing is left to save")
 	expectProse(t, "repair undo", dir, 0)
 	requireSameContents(t, "orders-0", contentsOf(t, filepath.Join(dir, "orders-0")), damaged)
 }
 
-func TestPrestartDoesNotSayGoOnIfAnEndIsLeftOut(t *testing.T) {
+func TestPrestartDoesNotSayGoOnIfRecordsAreLeftToSave(t *testing.T) {
 	dir := fixture.Unpack(t, "one-broker/killed/broker-2")
-	expectProse(t, "prestart --max-size 64KiB", dir, 0, "!no end is left out", "--max-size")
+	expectProse(t, "prestart --max-size 64KiB", dir, 0, "!nothing is left to save", "--max-size")
 }
 
 func TestDamageIsNoLossBesideAFileOfPrestart(t *testing.T) {

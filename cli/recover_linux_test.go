@@ -48,7 +48,7 @@ func TestRecoverAfterAPowerCut(t *testing.T) {
 func TestRecoverAfterAnElection(t *testing.T) {
 	t.Parallel()
 	f := afterElection(t)
-	before, after, _ := strings.Cut(f.recover(exit.Findings), "Kept the ends of the logs")
+	before, after, _ := strings.Cut(f.recover(exit.Findings), "Saved the newest records")
 	f.requires(before, "DO NOT START broker 1", "!LOST")
 	f.requires(after, "100 committed records", "Start broker 1")
 	f.requires(f.recover(exit.Findings), "100 committed records", "Start broker 1", "!DO NOT START", "!in sync")
@@ -141,7 +141,7 @@ func TestRecoverAsksForAMissingNode(t *testing.T) {
 	run.sees("Is that done?")
 	write(t, f.path("nodes.txt"), all)
 	run.typed("y\n")
-	run.sees("Kept the ends of the logs of kafka-1")
+	run.sees("Saved the newest records of kafka-1")
 }
 
 // Whatever happens to one request, no start is advised, and the next run has the result of an undisturbed one.

@@ -83,7 +83,7 @@ func (x *pathRepair) checkRoomAside(p *plan.Plan, guide *runbook.InPlace) error 
 
 // agreesToKeep asks for the keeping of the ends, if the plan has no other work.
 func (x *pathRepair) agreesToKeep(ctx context.Context) bool {
-	return x.yes || (x.app.CanAsk() && x.app.Ask(ctx, "Keep the ends of the logs?"))
+	return x.yes || (x.app.CanAsk() && x.app.Ask(ctx, "Save the newest records?"))
 }
 
 // keepEnds runs kafsck prestart, and tells the steps what it has kept.

@@ -141,7 +141,7 @@ broker 1 (folder name) "b1"
     t-0 live t-0 0
 `},
 		{[]string{"b1/d0/t-0/00000000000000000000.index"}, `
-? "00000000000000000000.index": this file cannot be judged alone; give its directory
+? "00000000000000000000.index": this file cannot be checked alone; give its directory
 `},
 		{[]string{"README.md"}, `
 ? "README.md": not a Kafka file; a broker ignores it

@@ -113,7 +113,7 @@ func (d *discovery) fileInput(in *input) (f namedFile, isOfLog bool) {
 	case fn.kind == KindEpochs:
 		fn.why = "only kafsck epochs and kafsck dump take this file alone; give its directory"
 	case fn.kind != KindOther:
-		fn.why = "this file cannot be judged alone; give its directory"
+		fn.why = "this file cannot be checked alone; give its directory"
 	case fn.why == "":
 		fn.why = "a single file that is not a .log"
 	}

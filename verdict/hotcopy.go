@@ -52,5 +52,5 @@ func HotCopy(copies []model.HotCopy) string {
 	if from > 0 && to >= from {
 		window = " (" + words.Period(from, to) + ")"
 	}
-	return who + " copied while running" + window + ". Records written during the copy were not judged." + evidence
+	return who + " copied while running" + window + ". Records written during the copy were not compared." + evidence
 }

@@ -213,7 +213,7 @@ func (r *recovery) supplement(ctx context.Context, t *task.Supplement, group ste
 		return err
 	}
 	r.hasNewEnds = true
-	r.say("Kept the ends of the logs of %s.", hostsOf(nodes))
+	r.say("Saved the newest records of %s.", hostsOf(nodes))
 	return nil
 }
 

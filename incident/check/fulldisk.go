@@ -50,7 +50,7 @@ func (x FullDisk) Finding() finding.Finding {
 		f.Summary += "; it holds several brokers, so ignore this if they are copies"
 	}
 	if x.OwnBytes > 0 && !x.Freed {
-		f.Summary += "; kafsck's own backups and kept ends take " + words.Bytes(x.OwnBytes)
+		f.Summary += "; kafsck's own backups and files of prestart take " + words.Bytes(x.OwnBytes)
 		f.Next = OwnFiles(x.OwnBytes, x.HasUnfinishedRepair) + " " + Next(finding.DiskFull)
 	}
 	if x.Line != "" {

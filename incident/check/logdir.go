@@ -280,7 +280,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 				"If it is still needed, give it its right name or place. If it is a backup, move it out of the log directory."
 		case err != nil: // a repair could keep no backup of it
 			f.Next = "This user cannot read " + x.Name + " in the log directory. Remove it with rmdir, which works only if it is empty; otherwise move it out as root. " +
-				"The lasting cure is to move the data into a folder below the mount point, and to point log.dirs there."
+				"The lasting fix is to move the data into a folder below the mount point, and to point log.dirs there."
 		}
 	}
 	return only(f)

@@ -19,7 +19,7 @@ const (
 
 	planIt           = "If kafsck reports the damage, kafsck repair can repair it. If it reports none, the file has been repaired or replaced since."
 	askAllNodes      = "Give kafsck the directories or bundles of all brokers and of a controller."
-	askZooKeeper     = "Give kafsck ZooKeeper's version-2 directories. It prints the cure for each server."
+	askZooKeeper     = "Give kafsck ZooKeeper's version-2 directories. It prints the repair for each server."
 	askVerdict       = "Give kafsck the log directory. It prints the steps."
 	planWithReplicas = planIt + " Add the other replicas, which supply intact batches."
 	readFirstError   = "Read the first ERROR of that start and its last \"Caused by\", and remove the cause that they name."

@@ -30,7 +30,7 @@ func (e ensemble) advice(s *zkstate.Server, alone string) string {
 	}
 	// The epoch files show that there are other members, even if nothing lists them.
 	if intact >= e.majority() || e.size() == 1 && len(s.Member.Epochs) > 0 && s.Voters() == 0 {
-		return keep + refetch + " Do that for this server if you can. Otherwise use the following cure. " + alone
+		return keep + refetch + " Do that for this server if you can. Otherwise use the following repair. " + alone
 	}
 	return keep + alone
 }

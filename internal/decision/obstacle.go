@@ -41,7 +41,7 @@ const (
 	DamagedLeader Obstacle = "damaged-leader" // a replica that may lead would be truncated at its damage
 	Unsaved       Obstacle = "unsaved"        // a start can delete records that are neither kept nor exported
 	RebuiltNode   Obstacle = "rebuilt-node"   // the node is to start on rebuilt metadata, and is not among the inputs
-	EarlierStep   Obstacle = "earlier-step"   // the result of an earlier step has to be judged first
+	EarlierStep   Obstacle = "earlier-step"   // the result of an earlier step has to be checked first
 )
 
 // The obstacles that only the running cluster shows.

@@ -452,7 +452,7 @@ func (t *Epochs) Print(w io.Writer) error {
 		out.Add(lost...)
 	}
 	if len(t.truncated) > 0 {
-		say("CAUTION ", "kafsck prestart has kept records of %s that were truncated since. kafsck loss judges and draws them.", words.Some(t.truncated, 3))
+		say("CAUTION ", "kafsck prestart has kept records of %s that were truncated since. kafsck loss shows them, and whether they are lost.", words.Some(t.truncated, 3))
 	}
 	headlines := len(out)
 	if len(t.blocks) == 0 && len(t.fine) == 1 {

@@ -117,7 +117,7 @@ func TestHotCopyIsSaidOnce(t *testing.T) {
 	for i, text := range printAll(t, &page.Scope{HotCopies: []model.HotCopy{{Broker: brokerOne, FromMs: 1000, ToMs: 9000, Proved: true}}}, partitions) {
 		flat := strings.Join(strings.Fields(text), " ")
 		if !strings.HasPrefix(flat, "UNDETERMINED whether anything is lost in 50 partitions") || strings.Count(flat, adviceOf(i, "from snapshots of their volumes")) != 1 ||
-			strings.Count(strings.ToLower(flat), "records written during the copy were not judged") != 1 {
+			strings.Count(strings.ToLower(flat), "records written during the copy were not compared") != 1 {
 			t.Error(text)
 		}
 	}

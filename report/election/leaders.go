@@ -251,7 +251,7 @@ func (t *Leaders) verdict() (out page.Lines) {
 	}
 	out.Add(page.HotCopyLines(scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
 	if !t.asked {
-		say("NOTHING ", "to predict: no replica could be judged")
+		say("NOTHING ", "to predict: no replica could be checked")
 	}
 	if t.repair > 0 {
 		say("REPAIR FIRST ", "in %s, %s", partitions(t.repair), narrate.RepairFirst)

@@ -45,7 +45,7 @@ var whyUncompared = map[model.Outcome]string{
 	model.AskedNotShown:     "the topic was deleted, or this user may not see it",
 	model.AskedOtherTopic:   "the cluster has another topic id for it",
 	model.AskedUnanswered:   "the leader has not answered",
-	model.AskedUnrelated:    "the leader's epochs do not show where the logs part",
+	model.AskedUnrelated:    "the leader's epochs do not show where the logs diverge",
 	model.AskedUnled:        "there is no leader",
 	model.AskedFollowerDown: "there is no leader, and another replica is down",
 }

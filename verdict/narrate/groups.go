@@ -251,7 +251,7 @@ func (t *GroupResult) allClear() GroupHeadline {
 	case t.waiting() > 0:
 		return GroupHeadline{"OK?", what + fits + t.remarks()}
 	case ahead > 0:
-		return GroupHeadline{"OK", what + ": no group is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
+		return GroupHeadline{"OK", what + ": no group is stuck; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
 	}
 	word, text := t.Coverage.Claim(what + fits)
 	return GroupHeadline{word, text + t.remarks()}

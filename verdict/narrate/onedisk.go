@@ -65,5 +65,5 @@ func LastStart(x model.KeptEnds) string {
 	}
 	truncated := words.If(x.Truncated == 0, "none", words.Comma(x.Truncated))
 	return fmt.Sprintf("The last start has truncated %s of %s that kafsck prestart kept%s%s.", truncated, words.Quantity(x.Intact+x.Truncated, "log end"),
-		words.When(x.Truncated > 0, ", and its file has those batches"), words.When(x.Open > 0, "; "+words.Comma(x.Open)+" more cannot be judged yet"))
+		words.When(x.Truncated > 0, ", and its file has those batches"), words.When(x.Open > 0, "; "+words.Comma(x.Open)+" more cannot be checked yet"))
 }

@@ -63,7 +63,7 @@ func WentDown(e *verdict.CrashEvent) string {
 
 func crashTime(e *verdict.CrashEvent) string {
 	if e.NoticedLate {
-		return " between " + words.Time(e.FromMs) + ", the last sign of life, and " + words.Time(e.ToMs+999)
+		return " between " + words.Time(e.FromMs) + ", when last seen running, and " + words.Time(e.ToMs+999)
 	}
 	return inTurn(len(e.Brokers()), e.FromMs, e.ToMs)
 }

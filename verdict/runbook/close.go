@@ -63,7 +63,7 @@ func (r *runbook) recoverMissing() (ends bool) {
 		s.Task = &task.Run{Verb: task.Export, Flags: flags, Paths: r.Before[g.Evidence], Ask: true}
 	case r.exportHadNoEffect():
 		s = r.add(steps.Manual, "decide on the missing records", nil, "Two exports could not read the missing records of %s from the earlier evidence. A file of it may be damaged, or a bundle may lack them.", gapNames(x.Gaps))
-		s.Instead = []steps.Alternative{r.alternative("If you have mended or added such a file, export again:", task.Export, "--missing", "--out", r.Out(lostFile))}
+		s.Instead = []steps.Alternative{r.alternative("If you have repaired or added such a file, export again:", task.Export, "--missing", "--out", r.Out(lostFile))}
 	default:
 		s = r.add(steps.Save, "save the missing records", nil, "Save the missing records from the first evidence. The restore sends only those that the cluster lacks.")
 		r.runs(s, task.Export, "--missing", "--out", r.Out(lostFile))

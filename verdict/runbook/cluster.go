@@ -119,7 +119,7 @@ func (r *runbook) restoreAndCheck() {
 	r.restore()
 	s := r.add(steps.Inspect, "check the start", nil, "See whether anything is left to do.")
 	if r.hasUnsaved() {
-		s.Text = "The kept ends or a backup have the lost records. Get the steps that export them, and send them again."
+		s.Text = "A file of kafsck prestart or a backup has the lost records. Get the steps that export them, and send them again."
 	}
 	s.Command = r.afterStartCommand()
 }

@@ -50,7 +50,7 @@ func (r *runbook) collectTails(holders []model.BrokerRef) (ends bool) {
 		leaders = append(leaders, "--leader="+value)
 	}
 	first := len(r.list)
-	r.onBrokers(steps.AddInput, "collect the ends of the logs", sources, "with a copy of the folder "+folder+": collect what the bundles lack, and copy the new bundle back",
+	r.onBrokers(steps.AddInput, "collect the records to save", sources, "with a copy of the folder "+folder+": collect what the bundles lack, and copy the new bundle back",
 		func(b verdict.BundledBroker) []string {
 			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, leaders, []string{"--tails", folder, "--out", r.besideBundles(b.Bundle + ".tails.kafsck")})
 		})

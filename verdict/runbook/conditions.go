@@ -20,7 +20,7 @@ import (
 // This file has the command of each kind of condition, and the output with which it holds.
 
 // AllKept is what kafsck prestart says if it has kept all records that are known to be at risk.
-const AllKept = "no end is left out"
+const AllKept = "nothing is left to save"
 
 const otherwiseRecover = "Otherwise start no broker; run kafsck recover."
 
@@ -185,7 +185,7 @@ func (r *facts) explainOwnDirs() string {
 
 func (r *runbook) addPrestart(b model.BrokerRef, afterwards ...string) *steps.Step {
 	dirs := r.ownDirs()
-	s := r.add(steps.Keep, "keep the ends of the logs", []model.BrokerRef{b}, "On %s, save the records that a start can truncate.", b.Label())
+	s := r.add(steps.Keep, "save the newest records", []model.BrokerRef{b}, "On %s, save the records that a start can truncate.", b.Label())
 	s.GoOn(strings.Join(afterwards, " "))
 	s.GoOn(r.explainOwnDirs())
 	s.Command = cmp.Or(r.Online.Kept.Command, OnPaths(dirs...)("prestart"))

@@ -47,7 +47,7 @@ func (r *runbook) refetchRunning() (ends bool) {
 	disputed := lists.Filter(all, isDisputed)
 	switch {
 	case r.Unfiltered != "":
-		s := r.add(steps.Inspect, "check all partitions", nil, "Get the steps for the cure from the verdict on all partitions.")
+		s := r.add(steps.Inspect, "check all partitions", nil, "Get the steps that correct this from the verdict on all partitions.")
 		s.Command = r.Unfiltered
 		s.Continues = true
 		return true
@@ -66,7 +66,7 @@ func (r *runbook) refetchRunning() (ends bool) {
 	}
 	at := slices.IndexFunc(curable, func(x verdict.Refetch) bool { return !r.Attempts.HadNoEffect(stopOf(x.Broker)) })
 	if at < 0 {
-		r.add(steps.Manual, "decide on the missed records", nil, "Two stops have not cured %s. Until that is done, the incident stays open.", refetchedNames(curable)).
+		r.add(steps.Manual, "decide on the missed records", nil, "Two stops have not corrected %s. Until that is done, the incident stays open.", refetchedNames(curable)).
 			Instead = []steps.Alternative{r.replaceReplica()}
 		return true
 	}
@@ -161,7 +161,7 @@ func (r *runbook) moveAside() {
 		r.addMove(at.broker, refetchTitle(at.broker), text, at.logDir, entriesOf(logs), r.judgement().MayBeElected(logs))
 	}
 	if len(uncured) > 0 && len(r.toStart) > 0 {
-		s := r.add(steps.Manual, "cure the replicas after the start", nil, "The start does not cure %s. That needs a running, intact leader that has missed no tombstone or marker, "+
+		s := r.add(steps.Manual, "correct the replicas after the start", nil, "The start does not correct %s. That needs a running, intact leader that has missed no tombstone or marker, "+
 			"so get the verdict on new copies afterwards.", refetchedNames(uncured))
 		s.Optional = true
 		s.Task = new(task.Notice)

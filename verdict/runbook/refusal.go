@@ -29,7 +29,7 @@ func (r *runbook) refuseStart(route starts.Route) (ends bool) {
 	case left.Has(decision.Unread, decision.MissingDirectory, decision.Denied):
 		r.addUnread()
 	case left.Has(decision.Filtered):
-		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were judged, so the start is not checked. Get the remaining steps from all of them.")
+		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were checked, so the start is not checked. Get the remaining steps from all of them.")
 		s.Command = r.Unfiltered
 		s.Continues = true
 	case left.Has(decision.OlderShards):

@@ -12,7 +12,7 @@ import (
 
 // Kept says what this run has kept of the ends of the logs.
 type Kept struct {
-	// WasTried is set once it has run, and IsComplete if no end is left out.
+	// WasTried is set once it has run, and IsComplete if nothing is left to save.
 	WasTried, IsComplete bool
 	// From has the first kept offset of each log.
 	From map[string]int64

@@ -12,7 +12,7 @@ import (
 
 func TestSuggestedCommandsFitBundles(t *testing.T) {
 	stage := fixture.Unpack(t, "unclean-election/stage-b")
-	kafsck(t, collectAll(t, stage)).want(t, 1, "$ kafsck --keep", "; collect the ends of the logs")
+	kafsck(t, collectAll(t, stage)).want(t, 1, "$ kafsck --keep", "; collect the records to save")
 	kafsck(t, "--json", "--keep", filepath.Join(t.TempDir(), "incident-1"), "--running", "2", collectAll(t, stage, "--quick")).want(t, 1, "On broker 1, with a copy", "kafsck collect "+stage+"/broker-1 --tails")
 	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "start broker 1; export the kept records")
 	bundles := collectAll(t, stage, "--with-records")
