@@ -251,9 +251,7 @@ func (x *Exporter) writeLost(ctx context.Context, p *model.Partition, out *inven
 	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
 		return nil
 	}
-	// Metadata that are older than the log cannot say who leads it now.
-	if last := p.Metadata.Last(); x.against != "" && x.isAgainst(log.Log.Partition) && len(sources) > 0 &&
-		last != nil && last.Leader != log.Broker.ID && last.LeaderEpoch >= log.Log.LatestEpoch() {
+	if x.isAgainst(log.Log.Partition) && len(sources) > 0 && p.IsKnownNotToLead(log) {
 		x.text.NotLeading = append(x.text.NotLeading, p.Name)
 	}
 	against := x.source(p, log, x.hanging(ctx, p)).Everything()

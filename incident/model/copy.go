@@ -221,6 +221,13 @@ func (c *Copy) Moment() string {
 	return words.If(c.IsEarlier, "before", words.When(c.HasEarlier, "after"))
 }
 
+// IsKnownNotToLead reports whether the metadata name another leader than a readable copy's broker, or none. Metadata that are
+// older than the log cannot say who leads it now.
+func (p *Partition) IsKnownNotToLead(c *Copy) bool {
+	last := p.Metadata.Last()
+	return last != nil && last.Leader != c.Broker.ID && last.LeaderEpoch >= c.Log.LatestEpoch()
+}
+
 // EarlierLogs returns the readable logs that the broker of a replica had before.
 func (p *Partition) EarlierLogs(after *Copy) []*Copy {
 	return lists.Filter(p.Copies, func(c *Copy) bool {

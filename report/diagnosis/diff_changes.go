@@ -27,6 +27,8 @@ type changeList struct {
 	unusual int
 	// needsExport is set if the leader may lack some of the dropped records.
 	needsExport bool
+	// hasFollower is set if a changed copy from after is known not to lead. It cannot stand in for the leader's log then.
+	hasFollower bool
 }
 
 type changeRow struct {
@@ -60,6 +62,7 @@ func (t *changeList) add(name string, x *model.Partition) {
 		isOnLeader := x.Ruling.Leader != nil && slices.Contains(c.StillOn, *x.Ruling.Leader)
 		return c.Kind.Drops() && !isOnLeader
 	})
+	t.hasFollower = t.hasFollower || slices.ContainsFunc(x.ReadableLive(), x.IsKnownNotToLead)
 }
 
 // placeIn adds the changes to the answer. isClear says that the answer has no other headline, and claim limits an OK.
@@ -81,7 +84,7 @@ func (t *changeList) placeIn(s *sheet, claim func(string) (word, text string), i
 		s.room = page.ScreenLines
 	}
 	if t.needsExport {
-		s.referral = runbook.ReferralToExport(page.Commands(s.paths), s.referral, s.paths.Moments.OnlyLater)
+		s.referral = runbook.ReferralToExport(page.Commands(s.paths), s.referral, words.When(!t.hasFollower, s.paths.Moments.OnlyLater))
 	}
 }
 

@@ -49,7 +49,7 @@ func Referral(c Commands, warning string) []string {
 }
 
 // ReferralToExport ends a referral with the export of the records that were dropped between two copies. later is the PATH with the
-// later copy if that is one broker's, and otherwise "". Its logs then stand in for the leaders'.
+// later copy if its logs can stand in for the leaders', and otherwise "".
 func ReferralToExport(c Commands, referral []string, later string) []string {
 	flags := []string{"--lost", "--out", c.Out("dropped.jsonl")}
 	if later != "" {
