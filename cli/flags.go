@@ -178,7 +178,7 @@ func addStateFlags(f *pflag.FlagSet) {
 	f.Bool("stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
 	f.Var(new(brokerIDsFlag), "down", "this broker was down when it was copied, whatever the metadata say, and needs a start (repeatable)")
 	f.Var(new(brokerIDsFlag), "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
-	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, or its oldest records are meant to be gone (repeatable)")
+	addFreedFlag(f)
 	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
 	f.StringArray("gone", nil, "no disk has a directory of this `PARTITION` any more, so its records count as lost (a list or a pattern; repeatable)")
 	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")
@@ -186,6 +186,11 @@ func addStateFlags(f *pflag.FlagSet) {
 	f.Bool("no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
 	f.Var(new(input.FileList), "saved", "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")
 	f.Var(new(input.FileList), "applied", "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
+}
+
+// addFreedFlag is for every verb that calls missing oldest segments undetermined, because it ends that doubt.
+func addFreedFlag(f *pflag.FlagSet) {
+	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, or its oldest records are meant to be gone (repeatable)")
 }
 
 func addKnownFlag(f *pflag.FlagSet) {

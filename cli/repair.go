@@ -78,6 +78,7 @@ If that cannot work, the log is moved aside and fetched again, which needs --con
 	addKafkaFlag(f, "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
 	addInputFlags(f)
 	addJudgeFlags(f)
+	addFreedFlag(f)
 	addBootstrapFlag(f)
 	f.StringVar(&x.aside, asideFlag, "", "with --bootstrap-server: move the logs that are fetched again into this `FOLDER` on another disk")
 	f.Var(new(input.FileList), string(statement.Saved), "with --bootstrap-server: an export `FILE` that has the records which only this broker has (repeatable)")

@@ -10,6 +10,8 @@ import (
 	"kafsck/incident/history"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -133,6 +135,18 @@ func (s *Seen) add(p *model.Partition) {
 	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)
 	s.WithoutMetadata = s.WithoutMetadata || lacksMetadata(p)
 	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
+}
+
+// WhyLacksOldest says whose oldest segments leave a doubt. It is "" if there are none.
+func (s *Seen) WhyLacksOldest() string {
+	if len(s.LacksOldest) == 0 {
+		return ""
+	}
+	var labels []string
+	for _, b := range s.LacksOldest {
+		labels = append(labels, visible.Escape(b.Label()))
+	}
+	return "the oldest segments of " + words.Some(labels, 3) + " were not copied, or were removed by hand"
 }
 
 func (s *Seen) addReplicas(p *model.Partition, read []*model.Copy) {

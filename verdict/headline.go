@@ -53,6 +53,9 @@ func (h *headings) add(q Question, p *model.Partition, v Partition) {
 	if q.KeysDifferBesideLoss(p) {
 		h.counts[Differs]++
 	}
+	if k == Undetermined && lacksOnlyOldest(p) {
+		k = v.Leader // a leader would not end that doubt
+	}
 	h.leaderless[k] += OutageOf(p).Partitions
 	h.extending = h.extending || AwaitsExtension(p)
 	for i := range p.Findings {
@@ -60,6 +63,12 @@ func (h *headings) add(q Question, p *model.Partition, v Partition) {
 			h.counts[q.FindingClass(f)]++
 		}
 	}
+}
+
+// lacksOnlyOldest reports whether nothing but missing oldest segments leaves a partition undetermined.
+func lacksOnlyOldest(p *model.Partition) bool {
+	hasOtherDoubt := slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return !u.IsOldest })
+	return len(p.Undetermined) > 0 && !hasOtherDoubt && p.OpenCrash() == nil
 }
 
 func (h *headings) addNodeFindings(q Question, list []finding.Finding) {
@@ -189,12 +198,12 @@ func (c *Case) undetermined(n int) string {
 	text := "whether anything is lost in " + words.Count(n, other+"partition", other+"partitions")
 	switch down := c.headings.leaderless[Undetermined]; {
 	case down == 0:
-		return text
 	case down == n:
-		return text + " without a leader"
+		text += " without a leader"
 	default:
-		return text + "; " + words.Comma(down) + words.Plural(down, " has", " have") + " no leader"
+		text += "; " + words.Comma(down) + words.Plural(down, " has", " have") + " no leader"
 	}
+	return text + words.Prefixed("; ", c.Seen.WhyLacksOldest())
 }
 
 // allClear returns the sentence of an OK headline, including its caveats.

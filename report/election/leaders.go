@@ -244,9 +244,10 @@ func (t *Leaders) verdict() (out page.Lines) {
 	if t.repairable > 0 {
 		say("REPAIRABLE ", "in %s, the best leader's log is only damaged. kafsck repair plan restores its records from other replicas", partitions(t.repairable))
 	}
-	out.Add(page.TornHeadline(&t.undetermined)...)
+	doubt := page.TornHeadline(&t.undetermined)
+	out.Add(doubt...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
-		say(fmt.Sprintf("%-6s ", words.If(t.outdated > 0, scope.Quick.Word("OK?"), page.OkWord(scope))), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
+		say(fmt.Sprintf("%-6s ", words.If(t.outdated > 0 || len(doubt) > 0, scope.Quick.Word("OK?"), page.OkWord(scope))), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
 		out.Add(page.LaterElectionLines(scope)...)
 	}
 	out.Add(page.HotCopyLines(scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)

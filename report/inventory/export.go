@@ -215,8 +215,9 @@ func (e *Export) Print(w io.Writer) error {
 	if e.Out != "" {
 		what += " in " + visible.Escape(e.Out)
 	}
+	lacksOldest := len(e.totals.found.Seen.LacksOldest) > 0
 	switch {
-	case e.SavedAll():
+	case e.SavedAll() && !lacksOldest:
 		fmt.Fprintln(&b, e.savedHeadline(what))
 	case len(e.Untold) > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, words.Count(len(e.Untold), "partition was", "partitions were"))
@@ -224,7 +225,7 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, words.Quantity(e.Unread, "path"))
 	case e.Unsearched > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; --where could not look into %s\n", what, words.Records(e.Unsearched))
-	case e.totals.found.TornCopies > 0:
+	case e.totals.found.TornCopies > 0 || lacksOldest:
 		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
 	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s\n", what, exceededLimits(tooLarge-tooManyHeaders, tooManyHeaders))

@@ -78,6 +78,9 @@ func TornHeadline(c *verdict.Case) []string {
 	if c.TornCopies == 0 && c.Seen.Uncopied > 0 {
 		return Headline(verdict.Undetermined.Word(), "later segments may not have been copied in "+words.Partitions(c.Seen.Uncopied)+": other files name offsets after the last segment")
 	}
+	if why := c.Seen.WhyLacksOldest(); c.TornCopies == 0 && why != "" {
+		return Headline(verdict.Undetermined.Word(), "whether anything is lost: "+why)
+	}
 	if c.TornCopies == 0 {
 		return nil
 	}
