@@ -25,7 +25,7 @@ var logDirCodes = inScope(ScopeLogDir, []Code{
 			"A malformed line, version or count also takes the log directory offline later in the startup, which stops a broker that has only one. " +
 			"Duplicate lines are harmless; the last one applies.",
 		Do: "kafsck repair FILE rebuilds the file from the partitions, so that the next start scans only what it must."},
-	{Code: finding.LogStartFileMalformed, Plan: warning, Severities: severities(warning, damage), When: "damage if it takes the log directory offline", Meaning: "log-start-offset-checkpoint cannot be parsed, lists a partition twice, or is empty or missing although records were deleted.",
+	{Code: finding.LogStartFileMalformed, Plan: warning, Severities: severities(warning, damage), When: "damage if it takes the log directory offline", Meaning: "log-start-offset-checkpoint cannot be parsed, lists a partition twice, or is incomplete, empty or missing although records were deleted.",
 		How: "A power cut, a full disk, or a manual edit. A broker that finds no controller for a minute gives up its start, and empties this file and its recovery points.",
 		Kafka: "Logs a warning and starts every log at its first segment, so records deleted by DeleteRecords reappear. " +
 			"A malformed line also takes the log directory offline later in the startup. Duplicate lines are harmless; the last one applies.",

@@ -11,8 +11,8 @@ import (
 	"kafsck/replica"
 )
 
-// lostLogStart reports a cut, empty or missing log-start-offset-checkpoint if it costs a replica its log start. Kafka accepts
-// such a file, and a malformed one has a finding of its own.
+// lostLogStart reports a cut, incomplete, empty or missing log-start-offset-checkpoint if it costs a replica its log start.
+// Kafka accepts such a file, and a malformed one has a finding of its own.
 func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.Finding {
 	x := s.Extent
 	dir := c.Log.Partition.LogDir
@@ -33,6 +33,8 @@ func lostLogStart(inc *model.Inputs, c *model.Copy, s check.Subject) []finding.F
 		fault = "is empty"
 	case file.EndsInDigit:
 		fault = "is cut off"
+	case x.Line.IsPossible():
+		fault = "has too low an offset for this log"
 	}
 	if dir.LogStarts != nil {
 		at.File = dir.LogStarts.File.Path

@@ -42,6 +42,11 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 		assumed.IsLineLost = true
 	}
 	x.Latest, x.Effect = p.latestDeletion(c, &assumed)
+	if deletion := p.unlistedDeletion(c, x); deletion.IsPossible() {
+		x.IsLineLost = true
+		x.Latest = deletion
+		x.Effect = extent.InDoubt
+	}
 	// A running broker still has the new log start, and passes it on if it leads.
 	isUndoneByStart := x.Effect == extent.InDoubt && !assumed.IsLineLost && !slices.ContainsFunc(p.ReadableLive(), (*Copy).mayBeRunning)
 	isUndone := x.Latest.IsPossible() && x.Effect == extent.Readable

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/logdir"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 )
 
@@ -42,6 +43,29 @@ func wasLeftOutByStart(c *Copy) bool {
 	dir := c.Log.Partition.LogDir
 	lacksLines := lacksLine(c, dir.RecoveryPoints) && lacksLine(c, dir.LogStarts)
 	return dir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
+}
+
+// unlistedDeletion returns a deletion that only a copy's leader-epoch-checkpoint shows, although a well-formed
+// log-start-offset-checkpoint was written later. Kafka leaves out a local log only if it starts at its first segment. So if the
+// entry would prove a deletion beside a damaged file, and no crash can have undone one, this log has lost its line.
+func (p *Partition) unlistedDeletion(c *Copy, x extent.Extent) extent.Claim {
+	isUnexplained := x.Latest.Offset > x.Loaded && !x.Latest.IsPossible()
+	hasLocalStart := !x.Remote.IsPossible() && !x.IsLineWrong()
+	if !isUnexplained || !hasLocalStart || !isLineCurrent(c, &x) {
+		return extent.Claim{}
+	}
+	x.IsLineLost = true
+	first, _ := firstEntry(c)
+	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.witnesses(c)}
+	strength, why := e.judge()
+	switch {
+	case strength != extent.Proved:
+		return extent.Claim{}
+	case e.hasLed() || e.isShared():
+		return extent.Claim{Offset: first.StartOffset, Strength: extent.Proved, Why: why}
+	}
+	// A follower's new epoch file can look the same, and here no other damage makes a deletion the likelier cause.
+	return extent.Claim{Offset: first.StartOffset, Strength: extent.Possible, Why: "leader-epoch-checkpoint begins there"}
 }
 
 // leftLine returns Extent.LeftLine. Kafka reads only the checkpoints of the disk on which it finds a log. A running broker

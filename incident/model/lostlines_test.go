@@ -6,6 +6,7 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/scenario"
+	"kafsck/logdir/extent"
 )
 
 func TestWhenALogStartIsLost(t *testing.T) {
@@ -20,4 +21,29 @@ func TestWhenALogStartIsLost(t *testing.T) {
 		{"After a kill, that line may only be due", replica + " ; topic u-0 ; segment 0 ; recovery 0", false},
 		{"A log with a recovery point starts at its first segment", replica + " ; recovery 9 ; clean", false},
 	}.Check(t, incident.Options{}, func(p *model.Partition) bool { return p.ExtentOf(p.Copies[0]).IsLineLost })
+}
+
+func TestWhenAWellFormedFileLacksALogStart(t *testing.T) {
+	const (
+		intact  = "replica 1 e0:0..9 ; hw 9 ; recovery 9 ; clean ; --stopped"
+		noLine  = " ; file ../log-start-offset-checkpoint hex=300a300a"
+		cut     = intact + " ; epochs 0:4"
+		stopped = "\nstop 1 ; leader none isr=1\n"
+	)
+	scenario.Rules[extent.Strength]{
+		{"Only a deletion cuts a leader's epoch", "create 1" + stopped + cut + noLine, extent.Proved},
+		{"The line may also be too low", "create 1" + stopped + cut + " ; logstart 2", extent.Proved},
+		{"Without metadata, it may be a follower's new file", cut + noLine, extent.Possible},
+		{"A log that starts at its first segment needs no line", "create 1" + stopped + intact + noLine, extent.Refuted},
+		{"The line is there", "create 1" + stopped + cut + " ; logstart 4", extent.Refuted},
+		{"Kafka deletes no records of a compacted topic", "create 1 cleanup.policy=compact" + stopped + cut + noLine, extent.Refuted},
+		{"Another replica has no such deletion", "create 1,2" + stopped + cut + noLine + " ; replica 2 e0:0..9 ; clean", extent.Refuted},
+		{"A crash has undone the deletion", "create 1\nfence 1 ; leader none isr=1\nstart 1 ; leader 1 isr=1" + stopped +
+			"replica 1 e0:0..8 e2:8..9 ; hw 9 ; recovery 9 ; clean ; --stopped ; epochs 0:4 2:8" + noLine, extent.Refuted},
+	}.Check(t, incident.Options{}, func(p *model.Partition) extent.Strength {
+		if x := p.ExtentOf(p.Copies[0]); x.IsLineLost {
+			return x.Latest.Strength
+		}
+		return extent.Refuted
+	})
 }

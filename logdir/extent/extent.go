@@ -49,7 +49,7 @@ type Extent struct {
 	// It is only Possible if the other files contradict it, because those may be the wrong ones.
 	Line Claim
 	// IsLineLost is set if a start forgets a deletion within a segment. That file is malformed, cut off, empty or missing, or a
-	// failed start has left out this log, or the log was moved to another disk by hand.
+	// failed start or an edit has left out this log's start, or the log was moved to another disk by hand.
 	IsLineLost bool
 	// LeftLine is the line that such a move has left on the other disk, or 0.
 	LeftLine int64
