@@ -148,7 +148,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 	}
 	for _, h := range p.Hanging {
 		if r.Hanging = append(r.Hanging, Hanging{h, p.Topic, p.Number}); h.Committed {
-			first := rangeOf(p, h.First, h.First+1)
+			first := rangeOf(p, h.First+h.Deleted, h.First+h.Deleted+1)
 			first.Records = h.Records
 			r.addUnsaved(p, first, h.Holder)
 		}
@@ -250,7 +250,7 @@ func (r *Restart) addUnsaved(p *model.Partition, x model.RecordRange, holders ..
 		if !c.Readable() || !slices.Contains(holders, c.Broker) {
 			return false
 		}
-		hangs := slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.From && len(x.Epochs) == 0 })
+		hangs := slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First+h.Deleted == x.From && len(x.Epochs) == 0 })
 		return (hangs || c.Log.FromBundle()) && c.Log.Lacks(x.From, x.To, bundle.Records) == nil
 	})
 	if isExportable {

@@ -217,8 +217,11 @@ type Hanging struct {
 	ProducerID, First, Records int64
 	ProducerEpoch              int16
 	CoordinatorEpoch           int32
-	// Committed is set if the coordinator had committed it. An abort then hides records that have to be sent again.
+	// Committed is set if the coordinator had committed it, and the log still has records of it. An abort then hides records that
+	// have to be sent again.
 	Committed bool
+	// Deleted counts its offsets below the log start.
+	Deleted int64 `cbor:",omitempty"`
 	// Holder is a broker that has its records.
 	Holder BrokerRef
 }

@@ -52,11 +52,22 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) (ou
 			hangs := f.Severity == finding.Damage || (x.Basis == ByFault && x.IsProvedCommitted())
 			needsAbort := hangs && !x.MarkerOnReplica && decided
 			if !listed && needsAbort {
-				p.Hanging = append(p.Hanging, model.Hanging{ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, CoordinatorEpoch: x.CoordinatorEpoch, First: x.First, Records: x.Records, Committed: x.Decision == "commit", Holder: c.Copy.Broker})
+				p.Hanging = append(p.Hanging, hangingOf(p, c.Copy, x))
 			}
 		}
 	}
 	return out
+}
+
+func hangingOf(p *model.Partition, c *model.Copy, x *OpenTransaction) model.Hanging {
+	h := model.Hanging{ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, CoordinatorEpoch: x.CoordinatorEpoch, First: x.First, Holder: c.Broker}
+	start := max(p.StartOf(c), p.DeletedIn(c))
+	h.Deleted = max(start-x.First, 0)
+	if h.Deleted == 0 || x.Last >= start {
+		h.Records = x.Records
+		h.Committed = x.Decision == "commit"
+	}
+	return h
 }
 
 // addUnproved lists a transaction of unknown outcome once. It takes the leader's, or else that of the longest replica.

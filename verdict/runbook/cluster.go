@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/decision"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
+	"kafsck/internal/words"
 	"kafsck/records/receipt"
 	"kafsck/verdict"
 	"kafsck/verdict/narrate"
@@ -109,6 +110,11 @@ func (r *facts) hasOnlyCopies() bool {
 
 func (r *runbook) exportLost() {
 	holders, _ := r.unsaved()
+	if len(r.futileExports()) >= maxFutileExports {
+		r.add(steps.Manual, "decide on the unsaved records", holders, "Further exports add none of the lost records of %s. %s Keep a copy of this disk, and run kafsck recover, which reads the other replicas too.",
+			words.Few(r.unsavedPartitions(), examples), r.whyNotExported())
+		return
+	}
 	s := r.add(steps.Save, saveTitle, holders, "Save the records that only %s has.", narrate.Brokers(holders))
 	s.Command = r.goOn("export", "--lost", "--out", r.Out(lostFile))
 	s.Continues = true

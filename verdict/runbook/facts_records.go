@@ -77,6 +77,13 @@ func (r *facts) unsavedRanges() (list []model.RecordRange) {
 	return slices.DeleteFunc(append(list, r.unsavedCommits(saved)...), r.isGivenUp)
 }
 
+func (r *facts) unsavedPartitions() (names []string) {
+	for _, x := range r.unsavedRanges() {
+		names = lists.AppendNew(names, x.Partition)
+	}
+	return names
+}
+
 // unsavedCommits returns the first offsets of the transactions that a plan has proved to be committed, but has left open.
 func (r *facts) unsavedCommits(saved verdict.Saved) (list []model.RecordRange) {
 	for _, t := range OpenTransactions(r.Applied) {

@@ -69,10 +69,10 @@ func (r *runbook) endOnFutileExport(holders []model.BrokerRef) (ends bool) {
 	if r.Verb != "export" || !r.exportHadNoEffect() {
 		return false
 	}
-	var partitions, topics []string
-	for _, x := range r.unsavedRanges() {
-		partitions = lists.AppendNew(partitions, x.Partition)
-		topics = lists.AppendNew(topics, parse.Topic(x.Partition))
+	partitions := r.unsavedPartitions()
+	var topics []string
+	for _, name := range partitions {
+		topics = lists.AppendNew(topics, parse.Topic(name))
 	}
 	s := r.add(steps.Manual, "decide on the unsaved records", holders, "Two exports have left out lost records of %s, and a start of %s can delete them. %s",
 		words.Few(partitions, examples), narrate.Brokers(holders), r.whyNotExported())

@@ -100,6 +100,9 @@ func abortSteps(open []plan.CrashTxn, v broker.Version, txns string) (list steps
 		}
 		s := addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.%s",
 			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later."))
+		if t.Records == 0 {
+			s.Text = "Abort the transaction in " + place + ", which has no marker. The log has none of its records. If the command finds no open transaction, go on."
+		}
 		s.Command = abort
 		if t.Outcome != "" && t.Outcome != string(transactions.Aborted) { // the plan has called it unknown
 			s.Text += " Either it never committed, or its commit was lost."
