@@ -54,6 +54,9 @@ func (s *session) askCluster(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
+	if err == nil && verdict.IsDownOnOwnDisks(cl, b) {
+		s.inc.SetDown(cl, b)
+	}
 	if s.isUnanswered = err != nil; s.isUnanswered {
 		text := goOffline(s.app, err)
 		if s.app.JSON {

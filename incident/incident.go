@@ -15,6 +15,7 @@ import (
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
 	"kafsck/logdir"
+	"kafsck/replica/copywindow"
 )
 
 // Options says what to read and judge.
@@ -51,6 +52,15 @@ func (inc *Incident) inputs() *model.Inputs {
 
 func (inc *Incident) topics() *topics.Source {
 	return &topics.Source{Inputs: inc.inputs(), Cache: &inc.internal, Judge: inc.readEvidence, Shared: inc.isShared}
+}
+
+// SetDown states that a broker is down, although its files could be those of a running one. It precedes Partitions.
+func (inc *Incident) SetDown(cl *model.Cluster, b *logdir.Broker) {
+	w := &cl.Disks[b].Window
+	if w.State != copywindow.Stopped {
+		*w = copywindow.Window{LostPower: true, Times: w.Times, Timing: w.Timing}
+	}
+	inc.HotCopies = slices.DeleteFunc(inc.HotCopies, func(x model.HotCopy) bool { return x.Broker == cl.BrokerRefs[b] })
 }
 
 // Refs lists the selected partitions in the order of Partitions. Nothing is read.

@@ -80,6 +80,14 @@ func SetLastStart(x *OneDisk, ends model.KeptEnds) {
 	x.lastStart = func() model.KeptEnds { return ends }
 }
 
+// IsDownOnOwnDisks reports whether the cluster misses its one broker among the inputs, and those are its own unlocked directories.
+// A copy of them could be from any moment.
+func IsDownOnOwnDisks(cl *model.Cluster, b *logdir.Broker) bool {
+	isLocked := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live })
+	disk := oneDiskOf(cl)
+	return !isLocked && !cl.Survey.IsUp(b.ID) && disk.IsWhole()
+}
+
 func oneDiskOf(cl *model.Cluster) (x OneDisk) {
 	brokers := lists.Without(cl.Brokers, cl.IsDedicatedController)
 	if len(brokers) != 1 || !brokers[0].IDKnown {
