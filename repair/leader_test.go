@@ -30,19 +30,19 @@ func planWithLeader(t *testing.T, own, leaders, policy string) string {
 	inc.Clusters[0].Survey.Partitions["t-0"].Settings.CleanupPolicy = policy
 	inc.Clusters[0].Survey.Partitions["t-0"].Settings.SegmentBytes = 500
 	files := rofs.Sections{}
-	fetch := func(_ context.Context, file string, q restorecall.BatchQuestion) restorecall.Ending {
+	inc.Clusters[0].Probe = func(_ context.Context, q restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
 		var answer, batches bytes.Buffer
 		err := leader.Answer(&answer, &q)
 		ending, readErr := restorecall.ReadBatches(&answer, &batches, q.MaxBytes)
 		if err != nil || readErr != nil {
 			t.Fatal(err, readErr)
 		}
-		files[file] = io.NewSectionReader(bytes.NewReader(batches.Bytes()), 0, int64(batches.Len()))
-		return ending
+		return batches.Bytes(), ending
 	}
-	inc.Clusters[0].Probe = func(ctx context.Context, q restorecall.BatchQuestion) restorecall.Ending {
-		q.IsProbe = true
-		return fetch(ctx, "probe", q)
+	fetch := func(ctx context.Context, file string, q restorecall.BatchQuestion) restorecall.Ending {
+		batches, ending := inc.Clusters[0].Probe(ctx, q)
+		files[file] = io.NewSectionReader(bytes.NewReader(batches), 0, int64(len(batches)))
+		return ending
 	}
 	p, err := repair.Build(t.Context(), inc, repair.BuildOptions{Leaders: &repair.Leaders{Fetch: fetch, Files: files}})
 	if err != nil {
@@ -88,7 +88,10 @@ func TestPatchFromLeader(t *testing.T) {
 		{"two of them", "0-9 | 20-29 | 40-49 50-59 cleaner=10 clean", intact, "compact", "compose 10.log, compose 30.log"},
 		{"all of a hole is filled, and not only its damaged batch", "0-9 | 20-29! 30-39 | 40-49 cleaner=10 clean", intact, "compact", "compose .log, compose 20.log"},
 		{"a gap below the cleaner's offset is its work", "0-9 10-19 | 40-49 50-59 cleaner=40 clean", intact, "compact", ""},
-		{"so is one that an unfinished cleaning has passed", "0-9 10-19 | 40-49 50-59 cleaner=10 clean [file 00000000000000000020.log.deleted zeros=0]", intact, "compact", ""},
+		{"an empty segment is not, if the leader has a key's latest value there", "0-4 |5 | 10-19 | 20-29 cleaner=20 clean", "0-4 | 5-9 | 10-19 | 20-29", "compact", "cleaned"},
+		{"a later value here explains it", "0-4 |5 | 10-19 | 20-29(key=a) cleaner=20 clean", "0-4 | 5-9(key=a) | 10-19 | 20-29(key=a)", "compact", ""},
+		{"so does a tombstone that has expired here", "0-4 |5 | 11-19 | 20-29 cleaner=20 clean", "0-4 | 5-9(key=a) | 10(key=a,value=null) 11-19 | 20-29", "compact", ""},
+		{"a gap is also the work of a cleaning that has not finished", "0-9 10-19 | 40-49 50-59 cleaner=10 clean [file 00000000000000000020.log.deleted zeros=0]", intact, "compact", ""},
 		{"a follower copies the gaps of its leader", "0-9 10-19 | 40-49 50-59 cleaner=0 clean", "0-9 10-19 | 40-49 50-59", "compact", ""},
 		{"no patch lies below a cleaned batch", "0-9 | 20-29 30-39(deltas=0+9) | 40-49 cleaner=0 clean", intact, "compact", "cleaned"},
 		{"nor does one take a part of a hole", "0-9 10-19 | 40-49 50-59 cleaner=10 clean", "0-9 10-19 | 30-39 | 40-49 50-59", "compact", "cleaned"},

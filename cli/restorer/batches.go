@@ -89,24 +89,24 @@ func (b *Batches) fetch(ctx context.Context, file string, q *restorecall.BatchQu
 	return ending, err
 }
 
-// probeTime limits one question about gaps.
+// probeTime limits one question of Prober.
 const probeTime = 3 * restorecall.AnswerTime
 
-// Prober returns the function that asks a leader whether it has batches in some ranges. It may be called concurrently. Once
-// the program has not answered, it asks no more, so that thousands of logs do not wait one after the other.
-func (c Cluster) Prober() func(context.Context, restorecall.BatchQuestion) restorecall.Ending {
+// Prober returns the function for questions whose answers fit into memory. It may be called concurrently. Once the program
+// has not answered, it asks no more, so that thousands of logs do not wait one after the other.
+func (c Cluster) Prober() func(context.Context, restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
 	var hasFailed atomic.Bool
-	return func(ctx context.Context, q restorecall.BatchQuestion) restorecall.Ending {
+	return func(ctx context.Context, q restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
 		if !hasFailed.Load() {
 			ctx, cancel := context.WithTimeout(ctx, probeTime)
 			defer cancel()
-			q.IsProbe = true
-			if ending, err := c.batches(ctx, &q, io.Discard); err == nil {
-				return ending
+			var batches bytes.Buffer
+			if ending, err := c.batches(ctx, &q, &batches); err == nil {
+				return batches.Bytes(), ending
 			}
 			hasFailed.Store(true)
 		}
-		return restorecall.Ending{Outcome: restorecall.Failed}
+		return nil, restorecall.Ending{Outcome: restorecall.Failed}
 	}
 }
 

@@ -57,6 +57,7 @@ func Rule(ctx context.Context, opt *model.Options, p *model.Partition) {
 	default:
 		follow(p, state, nil)
 		c.findHole(ctx)
+		c.findRefusedBatch(ctx)
 		p.Ruling.Outline = outlineOf(p, state, own, c.From)
 		c.LeaderLacks = leaderLacks(p, state, own, c.From)
 	}
@@ -91,7 +92,8 @@ func Report(opt *model.Options, p *model.Partition) {
 		c.findOnlyInBackup()
 		c.compareRemoteEpochs()
 		c.excuseLeadersGaps()
-		if _, hasFailed := p.Cluster.FailedRepairs[p.Name]; hasFailed && !c.own.Broker.Is(c.State.Leader) {
+		_, hasFailed := p.Cluster.FailedRepairs[p.Name]
+		if c.RefusesFirstBatch || (hasFailed && !c.own.Broker.Is(c.State.Leader)) {
 			c.own.AtStart = model.KeepsDamage
 		}
 		c.IsKept = slices.ContainsFunc(c.own.Log.Partition.Prestart, c.hasTruncatedPart)

@@ -13,8 +13,8 @@ import (
 	"kafsck/replica/anomaly"
 )
 
-// A gap in a compacted log is a hole if this replica's cleaner cannot have made it, and the leader has batches there. The first
-// condition is not enough, because a follower copies the gaps of its leader.
+// Apart from an empty segment, a gap in a compacted log is a hole if this replica's cleaner cannot have made it, and the leader has
+// batches there. The first condition is not enough, because a follower copies the gaps of its leader.
 
 // fewGaps limits the questions about one log. Each takes one small fetch.
 const fewGaps = 4
@@ -25,22 +25,34 @@ func (c *comparison) findHole(ctx context.Context) {
 	if !c.p.Compacted() || !isShared || c.p.Cluster.Probe == nil {
 		return
 	}
-	gaps := c.suspectGaps()
-	if len(gaps) == 0 {
-		return
+	if c.HoleFrom = c.emptiedSegment(ctx); c.HoleFrom == nil {
+		c.HoleFrom = c.holeAboveCleaner(ctx)
 	}
-	chosen := newestAndWidest(gaps)
-	ending := c.p.Cluster.Probe(ctx, model.QuestionOnBatches(c.p, chosen))
-	if ending.Outcome != restorecall.Found {
-		c.HasUnaskedGaps = ending.Outcome != restorecall.Complete
+	if c.HoleFrom == nil {
 		return
-	}
-	c.HoleFrom = &ending.Offset
-	if len(chosen) < len(gaps) { // any of the others may be a hole too
-		c.HoleFrom = &gaps[0].From
 	}
 	c.own.Log.SetCompactedBelow(max(*c.HoleFrom, 1)) // 0 would say that the topic was never compacted
 	c.own.Log.SetDenseFrom(c.p.ExtentOf(c.own).DenseFrom())
+}
+
+// holeAboveCleaner returns where the first hole begins among the gaps that the cleaner has not reached, or nil.
+func (c *comparison) holeAboveCleaner(ctx context.Context) *int64 {
+	gaps := c.suspectGaps()
+	if len(gaps) == 0 {
+		return nil
+	}
+	chosen := newestAndWidest(gaps)
+	q := model.QuestionOnBatches(c.p, chosen)
+	q.IsProbe = true
+	_, ending := c.p.Cluster.Probe(ctx, q)
+	switch {
+	case ending.Outcome != restorecall.Found:
+		c.HasUnaskedGaps = ending.Outcome != restorecall.Complete
+		return nil
+	case len(chosen) < len(gaps): // any of the others may be a hole too
+		return &gaps[0].From
+	}
+	return &ending.Offset
 }
 
 // suspectGaps returns the gaps above the cleaner's offset, as far as the leader serves them in the same history.

@@ -380,7 +380,7 @@ func (v *view) finding(r rule, d verdict, n int, list []anomaly.Anomaly) finding
 		}
 	}
 	if replica.IsGap(list[0]) && v.s.HasHole {
-		summary = plural("gap that the cleaner has not made, because the leader has batches there", "gaps above the cleaner's offset, where the leader has batches")
+		summary = plural("gap that the cleaner has not made, because the leader has batches there", "gaps that the cleaner has not made, because the leader has batches there")
 	}
 	first := list[0]
 	f := raise(code, d.severity, v.location(first), summary(n))

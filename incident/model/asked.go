@@ -62,6 +62,8 @@ type Asked struct {
 	Epoch     int32
 	// MayForkEarlier is set if the leader no longer has the epoch before From.
 	MayForkEarlier bool
+	// RefusesFirstBatch is set if From lies inside the leader's first batch, which the replica then cannot append.
+	RefusesFirstBatch bool
 	// LeaderLacks are the offsets within the leader's log that it has no batches for, as far as this disk and the answer show.
 	LeaderLacks []replica.Span
 	// HoleFrom is where the gaps of a compacted replica begin that are not the cleaner's work, because the leader has batches
@@ -138,4 +140,17 @@ func QuestionOnBatches(p *Partition, ranges []replica.Span) restorecall.BatchQue
 		q.Ranges = append(q.Ranges, restorecall.Range{From: s.From, To: s.To})
 	}
 	return q
+}
+
+// EndOfOthers returns the highest log end offset of the other replicas. It is known if the partition has no leader, and all of
+// them run.
+func (p *Partition) EndOfOthers() (end int64, isKnown bool) {
+	if p.Asked == nil || (p.Asked.Outcome != AskedLongest && p.Asked.Outcome != AskedFollowerLonger) {
+		return 0, false
+	}
+	s := p.Asked.State
+	for _, theirs := range s.Ends {
+		end = max(end, theirs)
+	}
+	return end, len(s.Ends) > 0 && len(s.Ends) >= len(s.Replicas)-1
 }

@@ -28,8 +28,8 @@ type Cluster struct {
 	// Survey is what the running cluster says about the only broker among the inputs. It is nil unless the caller sets it
 	// before the partitions are judged.
 	Survey *restorecall.Survey
-	// Probe, unless nil, asks a leader of that survey whether it has batches in some ranges.
-	Probe func(context.Context, restorecall.BatchQuestion) restorecall.Ending
+	// Probe, unless nil, puts a small question about its batches to a leader of that survey.
+	Probe func(context.Context, restorecall.BatchQuestion) ([]byte, restorecall.Ending)
 	// FailedRepairs has the partitions whose repair could not be applied in this run, each with the reason.
 	FailedRepairs map[string]string
 	// Properties are the server.properties files that the user gave.

@@ -81,6 +81,8 @@ func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 	say(lists.Without(a.With(model.AskedCatchingUp), func(x verdict.AskedReplica) bool { return x.State.StuckAt != nil }), "Still catching up: %s.", distance)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return len(x.NeverSaved) > 0 }),
 		"Not restored, because no intact copy had them: %s. Replay those records from upstream.", neverSaved)
+	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.RefusesFirstBatch }),
+		"This broker cannot catch up in %s without a refetch: a deletion of records has removed the offset at which it diverges from the leader.", name)
 	say(a.Stuck(), "Not catching up: %s.", stuck)
 	say(a.WithHoleInLeader(), "The leader itself lacks offsets, which a refetch cannot bring: %s.", hole)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.HadUncleanElection }),
