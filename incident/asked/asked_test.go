@@ -70,7 +70,8 @@ func TestComparison(t *testing.T) {
 	}{
 		{"a leader that continues the log truncates nothing", inSync + "hw 10", led(0, 20, "0:0", "1:10"), "follows"},
 		{"the tail of an ordinary failover is no loss", inSync + "hw 7", led(0, 20, "0:0", "1:8"), "truncates, tail 8..10"},
-		{"so is that of a handover which the metadata show", "create 1,2\nleader 2\nreplica 1 e0:0..10 ; hw 7", led(0, 20, "0:0", "1:8"), "truncates, tail 8..10"},
+		{"several elections in a row are no ordinary failover", inSync + "hw 7", led(0, 20, "0:0", "3:8"), "truncates, lost 8..10 unknown unknown"},
+		{"the tail of a handover that the metadata show is no loss", "create 1,2\nleader 2\nreplica 1 e0:0..10 ; hw 7", led(0, 20, "0:0", "1:8"), "truncates, tail 8..10"},
 		{"that holds without metadata too", "replica 1 e0:0..10 ; hw 7", led(0, 20, "0:0", "1:8"), "truncates, tail 8..10"},
 		{"records below the high watermark are lost, and the rest may be", inSync + "hw 7", led(0, 20, "0:0", "1:5"), "truncates, lost 5..7 yes unknown, lost 7..10 unknown unknown"},
 		{"what the last in-sync replica wrote is lost, whatever its checkpoint says", alone + "hw 5", led(0, 7, "0:0", "2:5"), "truncates, lost 5..10 yes unclean-election"},
@@ -84,7 +85,9 @@ func TestComparison(t *testing.T) {
 		{"an emptied leader lacks everything", inSync + "hw 10", led(0, 0, "3:0"), "truncates, lost 0..10 yes unknown"},
 		{"an epoch that this log lacks leads to the next lower one", "replica 1 e0:0..4 e2:4..10 ; hw 10", led(0, 20, "0:0", "1:3", "3:12"), "truncates, lost 3..10 yes unknown"},
 		{"epochs that were not read prove nothing", inSync + "hw 10", with(led(0, 90, "70:80"), `{"Log":{"LacksOldest":true}}`), "unrelated"},
-		{"neither does a leader with older epochs", "replica 1 e5:0..10 ; hw 10", led(0, 20, "0:0"), "unrelated"},
+		{"nor do those that the leader has forgotten", "replica 1 e0:0..4 e1:4..10 ; hw 10", led(0, 20, "1:6"), "follows"},
+		{"what follows a committed loss is no ordinary tail", "replica 1 e0:0..4 e1:4..10 ; hw 4", led(0, 0, "3:0"), "truncates, lost 0..4 yes unknown, lost 4..10 unknown unknown"},
+		{"a leader with older epochs proves nothing", "replica 1 e5:0..10 ; hw 10", led(0, 20, "0:0"), "unrelated"},
 
 		{"a later start is a hole if retention does not explain it", late, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":2,"Bytes":-1}}}`), "follows, lacks 2..5"},
 		{"unless the epoch file shows that Kafka has deleted them", shortened, with(led(0, 10, "0:0"), `{"Log":{"Retention":{"Unexpired":2,"Bytes":-1}}}`), "follows"},
@@ -94,6 +97,11 @@ func TestComparison(t *testing.T) {
 
 		{"the last in-sync replica has all that its followers have", alone + "hw 10", unled(`{"Ends":{"2":5}}`), "longest"},
 		{"a longer follower would be truncated", alone + "hw 10", unled(`{"Ends":{"2":11}}`), "follower-longer"},
+		{"what no replica reaches is lost", inSync + "hw 14", unled(`{"Ends":{"2":10}}`), "longest, lost 10..14 yes unknown"},
+		{"also if another broker led", "create 2,1\nreplica 1 e0:0..10 ; hw 14", unled(`{"Ends":{"2":10}}`), "longest, lost 10..14 yes unknown"},
+		{"that begins at the longest of them", inSync + "hw 14", unled(`{"Ends":{"2":12}}`), "follower-longer, lost 12..14 yes unknown"},
+		{"a follower that is down may have those records", inSync + "hw 14", unled(`{}`), "follower-down"},
+		{"even if it has left the ISR", alone + "hw 14", unled(`{}`), "follower-down"},
 		{"a follower that is down leaves that unknown", alone + "hw 10", unled(`{}`), "follower-down"},
 		{"a partition may wait for another broker", inSync + "hw 10", unled(`{"ISR":[2]}`), "no-leader"},
 

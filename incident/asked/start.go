@@ -69,7 +69,11 @@ func (c *comparison) compareRemoteEpochs() {
 	if !isTiered || !isComparable {
 		return
 	}
-	if from := c.State.Log.Start; own[0].StartOffset > from {
+	from := c.State.Log.Start
+	if theirs := c.State.Log.Epochs; len(theirs) > 0 { // a refetch brings no older epochs than the leader has
+		from = max(from, theirs[0].Start)
+	}
+	if own[0].StartOffset > from {
 		c.own.AtStart = max(c.own.AtStart, model.KeepsHole)
 		c.p.Findings = lists.Without(c.p.Findings, func(f finding.Finding) bool { return f.Code == finding.EpochFileLacksRemote })
 		c.p.Findings = append(c.p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),

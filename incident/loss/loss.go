@@ -46,6 +46,9 @@ func (j *Finder) find() error {
 		return nil
 	}
 	if !p.Ruling.Judged {
+		if err := j.findBeyondAllEnds(); err != nil {
+			return err
+		}
 		return j.findDroppedSince()
 	}
 	defer nameAbsentHolders(p)

@@ -2,7 +2,6 @@ package loss
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"kafsck/diff"
@@ -48,8 +47,8 @@ func goneBesideOutline(p *model.Partition, outline, holder *model.Copy) ([]diff.
 // inOtherEpochs returns a holder's offsets at which the leader has another epoch, or has ended.
 func inOtherEpochs(p *model.Partition, outline, holder *model.Copy, from int64) (gone []diff.Gone) {
 	leader := outline.Log
-	if state := model.SurveyOf(p); state.Log.LacksOldest {
-		from = max(from, state.Log.Epochs[0].Start)
+	if known := model.SurveyOf(p).Log.Epochs; len(known) > 0 { // nothing shows what the leader has below its first entry
+		from = max(from, known[0].Start)
 	}
 	for i, r := range holder.Log.Lineage {
 		begin := max(r.From, from)
@@ -96,6 +95,15 @@ func outlineReach(p *model.Partition, outline, c *model.Copy) int64 {
 		return max(fork, outline.Log.LogStartOffset)
 	}
 	return outline.Log.LogEndOffset
+}
+
+// findBeyondAllEnds finds what is lost although the leader in this disk's metadata is another broker, because the cluster has said
+// where each of the other replicas ends.
+func (j *Finder) findBeyondAllEnds() (err error) {
+	if _, isKnown := j.p.EndOfOthers(); isKnown {
+		j.p.Losses, err = beyondEnds(j.p, j.p.ReadableLive()[0])
+	}
+	return err
 }
 
 // leadersHoles returns the offsets that the leader lacks within its log, and that no copy has.
@@ -185,6 +193,11 @@ func isOnlyAnElection(l *model.Loss) bool {
 	})
 }
 
+// epochsOfFailover is how far one failover raises the leader epoch. ZooKeeper's controller does so for the election, and may again
+// when it shrinks the ISR. A partition with unreplicated records is busy, so the new leader soon writes in that epoch. If its log
+// goes on in a later one, the partition has had further elections without a record, as when all its replicas crash.
+const epochsOfFailover = 2
+
 // isFailoverTail reports whether a loss may be what every failover leaves: records above the high watermark. Where the metadata
 // on this disk show the next election, they have graded it. Otherwise it is a tail unless something speaks against that.
 func isFailoverTail(p *model.Partition, leader *model.Copy, l *model.Loss, all []model.Loss) bool {
@@ -202,7 +215,9 @@ func isFailoverTail(p *model.Partition, leader *model.Copy, l *model.Loss, all [
 		isAcknowledged := other.Acknowledged != commitment.AckedUnknown && other.Counts()
 		hasOtherCause := other.Cause != model.CauseUnknown && other.Cause != model.CauseNotReplicated
 		hasSign := other.Committed == commitment.Yes || hasOtherCause || isAcknowledged
-		return isOfSameEpoch && hasSign
+		// An ordinary failover truncates no committed record, so it explains nothing that follows one.
+		precedes := other.Committed == commitment.Yes && other.To != nil && *other.To == *l.From && lists.ContainsAny(other.Copies, l.Copies)
+		return precedes || (isOfSameEpoch && hasSign)
 	}
 	if slices.ContainsFunc(all, isSuspect) {
 		return false
@@ -211,7 +226,7 @@ func isFailoverTail(p *model.Partition, leader *model.Copy, l *model.Loss, all [
 	if !l.Counts() || endsBefore(p, next) {
 		own := p.ReadableLive()[0]
 		hadPeer := !l.Counts() || model.StandingOf(p.Changes, own.Broker) <= model.HasInSyncPeer
-		isElected := next < math.MaxInt32 && !model.UncleanAfter(p, e) && !p.Asked.MayForkEarlier
+		isElected := next-e <= epochsOfFailover && !model.UncleanAfter(p, e) && !p.Asked.MayForkEarlier
 		return hadPeer && (!l.Counts() || (isElected && isAboveWatermark(p, l)))
 	}
 	return false

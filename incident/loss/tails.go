@@ -96,6 +96,9 @@ func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
 	if outline := p.Ruling.Outline; outline != nil {
 		end = max(end, outlineReach(p, outline, c))
 	}
+	if theirs, isKnown := p.EndOfOthers(); isKnown {
+		end = max(end, theirs)
+	}
 	return end, err
 }
 

@@ -38,7 +38,8 @@ func applyAnswer(x *model.OwnLog, p *model.Partition, c *model.Copy) {
 	if x.Standing == model.LastInSync && !a.State.IsELRUnknown {
 		x.OtherELR = lists.Without(a.State.ELR, c.Broker.Is)
 	}
-	if isLedElsewhere(p, c) {
+	_, areEndsKnown := p.EndOfOthers()
+	if isLedElsewhere(p, c) || (areEndsKnown && x.AtStart <= model.FindsShort) {
 		x.UnreadISR = nil
 	}
 	x.NeedsComparison = x.NeedsComparison || a.Outcome == model.AskedFollowerLonger

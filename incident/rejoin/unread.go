@@ -20,7 +20,9 @@ func DeferToUnread(opt *model.Options, p *model.Partition) {
 		deferOwnFaults(p, p.Copies[0], opt.Files)
 		return
 	}
-	if !model.HasUnreadPeer(p) || p.PendingCrash() != nil {
+	// A replica that has left the ISR may still have all that was committed.
+	isOtherDown := p.Asked != nil && p.Asked.Outcome == model.AskedFollowerDown
+	if !(model.HasUnreadPeer(p) || isOtherDown) || p.PendingCrash() != nil {
 		return
 	}
 	for f := range lists.Pointers(p.Findings) {
@@ -84,6 +86,9 @@ func isOwnFault(p *model.Partition, c *model.Copy, l *model.Loss) bool {
 	}
 	// If the log looks intact, an earlier start has made its end the partition's.
 	isShort := *l.From >= c.Log.LogEndOffset && l.Election == nil && c.AtStart != model.FindsIntact
+	if theirs, isKnown := p.EndOfOthers(); isKnown && *l.From >= theirs {
+		isShort = false
+	}
 	isInHole := slices.ContainsFunc(c.Log.Damage(false), func(a anomaly.Anomaly) bool {
 		coversLoss := a.From <= *l.From && l.To != nil && *l.To <= a.To
 		return coversLoss && !slices.Contains(producerBreaks, a.Kind)
