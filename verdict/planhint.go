@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
+	"kafsck/replica/anomaly"
 )
 
 // PlanHint determines from findings whether a repair plan or a salvage is worth suggesting.
@@ -36,7 +37,7 @@ func (h *PlanHint) Add(f *finding.Finding) {
 		return
 	}
 	h.Planned = true
-	h.Skips = h.Skips || slices.Contains([]finding.Code{finding.IndexPointsNowhere, finding.IndexWrongOffset, finding.IndexOutOfOrder}, f.Code)
+	h.Skips = h.Skips || anomaly.Kind(f.Code).MisleadsFetch()
 	h.Logs = h.Logs || concernsSegments(f)
 	h.Damaged = h.Damaged || check.Has(f.Code, check.DamagedBytes)
 	h.Records = h.Records || f.Code == finding.InnerRecordInvalid

@@ -65,7 +65,7 @@ func (j *judge) addMove(before, after *model.Copy) {
 
 func (j *judge) addEpochs(before, after *model.Copy) {
 	var epochs []int32
-	for _, e := range slices.Concat(after.Log.Lineage.Rebuild(), after.Log.Credible()) {
+	for _, e := range slices.Concat(after.Log.Epochs().Rebuilt(), after.Log.Credible()) {
 		if e.Epoch > before.Log.LatestEpoch() {
 			epochs = append(epochs, e.Epoch)
 		}

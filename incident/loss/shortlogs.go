@@ -78,8 +78,8 @@ func shortBefore(p *model.Partition, c *model.Copy) (list []*shortLog) {
 // fetchedInLatestEpoch reports whether another broker led in that epoch. A follower enters an epoch in its checkpoint only
 // with the first batch, so that batch existed, however old the high watermark is.
 func (s *shortLog) fetchedInLatestEpoch(p *model.Partition) bool {
-	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
-		return c.LeaderEpoch == s.latestEpoch && c.Leader >= 0 && !s.own.Broker.Is(c.Leader)
+	return slices.ContainsFunc(kraft.ChangesIn(p.Changes, s.latestEpoch), func(c kraft.Change) bool {
+		return c.Leader >= 0 && !s.own.Broker.Is(c.Leader)
 	})
 }
 

@@ -1,16 +1,11 @@
 package topics
 
 import (
-	"slices"
-
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )
-
-// misleadingEntries are the faults of an .index entry that make a fetch begin at the wrong byte.
-var misleadingEntries = []anomaly.Kind{anomaly.IndexPointsNowhere, anomaly.IndexWrongOffset, anomaly.IndexOutOfOrder}
 
 // badEntry has the offsets that Kafka looks up through a damaged .index entry. If it finds no batch from there on, it goes on in
 // the next segment (LogSegment.read and LocalLog.read).
@@ -27,7 +22,7 @@ func badEntriesIn(p *model.Partition) (entries []badEntry) {
 	}
 	for _, c := range lists.Filter(leaders, (*model.Copy).Readable) {
 		for a := range lists.Pointers(c.Log.Anomalies.Kept) {
-			if slices.Contains(misleadingEntries, a.Kind) {
+			if a.Kind.MisleadsFetch() {
 				entries = append(entries, badEntryOf(c.Log, a))
 			}
 		}

@@ -109,3 +109,9 @@ const (
 	// NotCompared means that one of kafsck's own limits was reached, so the rest of the file was not checked.
 	NotCompared Kind = "not-compared"
 )
+
+// MisleadsFetch reports whether this is a fault of an .index entry that makes a fetch begin at the wrong byte. The codes of
+// their findings have the same names.
+func (k Kind) MisleadsFetch() bool {
+	return k == IndexPointsNowhere || k == IndexWrongOffset || k == IndexOutOfOrder
+}

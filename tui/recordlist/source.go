@@ -164,7 +164,7 @@ func (l *sharedLog) entire() *source {
 
 // momentOf is Copy.Moment for a log that has not been analysed.
 func momentOf(cl *model.Cluster, b *logdir.Broker) string {
-	hasEarlier := slices.ContainsFunc(cl.Earlier, func(earlier *logdir.Broker) bool { return earlier.Later == b })
+	hasEarlier := len(cl.EarlierCopiesOf(b)) > 0
 	return words.If(slices.Contains(cl.Earlier, b), "before", words.When(hasEarlier, "after"))
 }
 
