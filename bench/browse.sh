@@ -8,6 +8,7 @@
 #   SPARSE=10737418240   size of each of the two sparse logs
 #   SEGMENTS=20000       segments in the directory of many
 #   RUNS=20              runs of each
+#   KEY_RUNS=3           runs of every key on every screen, of which each key's best counts
 #
 # Needs Go, less, and BYTES + 2 GiB below $TMPDIR. The data are removed at the end. Other
 # work on the machine shows in every figure: the load is printed with them.
@@ -18,6 +19,7 @@ bytes=${BYTES:-$((1 << 30))}
 sparse=${SPARSE:-$((10 << 30))}
 segments=${SEGMENTS:-20000}
 runs=${RUNS:-20}
+key_runs=${KEY_RUNS:-3}
 work=$(mktemp -d "${TMPDIR:-/tmp}/kafsck-browse.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 
@@ -61,10 +63,9 @@ measure "ls | less, many segments" -runs "$runs" first sh -c "ls -l '$work/many/
 measure "jump with index" -runs "$runs" -end "$end" jump "$kafsck" "$work/large"
 measure "jump without index" -runs "$runs" -end "$end" jump "$kafsck" "$work/noindex"
 measure "key to frame, scanning" -runs 600 keys "$kafsck" "$work/sparse"
-moves='j j j j j j ) ) k k G k g'
-measure "keys, 2,000 lost ranges" -data "r $moves n n c" press "$kafsck" --leader t-0=1 "$work/lost"
-measure "keys, 10,000 epochs" -data "r $moves c" press "$kafsck" "$work/epochs"
-measure "keys, many segments" -data "r $moves c j G g" press "$kafsck" "$work/many"
+measure "keys, 2,000 lost ranges" -runs "$key_runs" press "$kafsck" --leader t-0=1 "$work/lost"
+measure "keys, 10,000 epochs" -runs "$key_runs" press "$kafsck" "$work/epochs"
+measure "keys, many segments" -runs "$key_runs" press "$kafsck" "$work/many"
 measure "scrolled, MiB" scroll "$kafsck" "$work/sparse"
 measure "record list, KiB read" -runs "$runs" -end "$indexed_end" list "$kafsck" "$work/indexed"
 measure "search" -runs 5 search "$kafsck" "$work/large"

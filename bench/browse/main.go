@@ -10,7 +10,7 @@
 //	browse … exit PROGRAM [ARGUMENT...]         from exec to exit, without a terminal
 //	browse … jump -end OFFSET KAFSCK DIR        :goto of random offsets in t-0's first log
 //	browse … keys KAFSCK DIR                    keys while all batches of a log are scanned
-//	browse … -data KEYS press KAFSCK ARGUMENT...  each of the keys, once the logs are verified
+//	browse … press KAFSCK ARGUMENT...           every key on every screen, or on those that -data names
 //	browse … scroll KAFSCK DIR                  memory after a log was scrolled end to end
 //	browse … list -end OFFSET KAFSCK DIR        KiB read to open the records at random offsets
 //	browse … search KAFSCK DIR                  speed against dump --where, keys, and memory

@@ -31,6 +31,10 @@ type terminal struct {
 	rest     []byte // an escape sequence or character that is not complete yet
 	last     time.Time
 	closed   bool
+
+	// answeredAfter is the time from asked to the next bytes, or 0 until they come.
+	asked         time.Time
+	answeredAfter time.Duration
 }
 
 // open starts a program on a terminal of w × h cells.
@@ -94,6 +98,9 @@ func (t *terminal) read() {
 		t.mu.Lock()
 		t.rest = append(t.rest, buf[:max(n, 0)]...)
 		t.last = now
+		if t.answeredAfter == 0 && now.After(t.asked) {
+			t.answeredAfter = now.Sub(t.asked)
+		}
 		t.draw()
 		t.closed = err != nil
 		t.changed.Broadcast()
