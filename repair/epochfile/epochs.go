@@ -129,15 +129,15 @@ type Change struct {
 // Changes is the difference from the old file to the new one, line by line in
 // order of start offsets.
 func (p *EpochPlan) Changes() (out []Change) {
-	fresh := p.Cache()
+	isFresh, isWritten := lists.SetOf(p.Cache()), lists.SetOf(p.Old.Written)
 	for _, e := range p.Old.Written {
-		if !slices.Contains(fresh, e) {
+		if !isFresh[e] {
 			out = append(out, Change{'-', e, p.whyRemoved(e)})
 		}
 	}
 	for _, e := range p.Entries {
 		op := byte('+')
-		if slices.Contains(p.Old.Written, e.Entry) {
+		if isWritten[e.Entry] {
 			op = ' '
 		}
 		out = append(out, Change{op, e.Entry, e.Said})
