@@ -57,16 +57,26 @@ type File struct {
 	BaseOffset, NextBaseOffset int64
 	// Found, if set, is what Reader.FindLast has kept of the file from the position From on. Reader.Parts then yields that.
 	Found *Found
+	// IsBrief is set if the caller stops a few batches after From, so that any work ahead would be wasted.
+	IsBrief bool
 
 	to int64 // unless it is 0, no chunk begins from this position on
 }
 
 // end returns the position up to which the workers search the file.
 func (f *File) end() int64 {
-	if f.Found != nil {
+	if f.Found != nil || f.IsBrief {
 		return 0
 	}
 	return cmp.Or(f.to, f.Content.Size)
+}
+
+// bufferSize returns how much the scanner reads at once.
+func (f *File) bufferSize() int {
+	if f.IsBrief {
+		return briefReadBytes
+	}
+	return readBytes
 }
 
 // source is a file that the workers and the scanner share, so that all see the same one even if it is replaced.
@@ -126,7 +136,7 @@ func (r *Reader) Parts(file *File) iter.Seq2[*Part, error] {
 			file.Found.each(r.matcher.decompressor, yield)
 			return
 		}
-		opt := segment.ScanOptions{From: file.From, NextOffset: file.BaseOffset, BufferSize: readBytes, Reuse: true}
+		opt := segment.ScanOptions{From: file.From, NextOffset: file.BaseOffset, BufferSize: file.bufferSize(), Reuse: true}
 		ahead := &Part{decompressor: r.matcher.decompressor}
 		for f, err := range segment.WalkVerified(content, content.Size, opt, r.verified) {
 			if err != nil {

@@ -23,6 +23,9 @@ const (
 // readBytes is the size of one read. The bytes are then still in the processor's cache when they are searched.
 const readBytes = 256 << 10
 
+// briefReadBytes takes its place for a File that IsBrief.
+const briefReadBytes = 8 << 10
+
 // worker searches one chunk at a time.
 type worker struct {
 	matcher *Matcher

@@ -30,6 +30,9 @@ func (s *scan) plan(ctx context.Context, partitions []*partition, dirs map[*part
 	return all
 }
 
+// briefOffsets is the length up to which a range, such as a lost one, is searched without reading ahead.
+const briefOffsets = 1000
+
 // filesOf describes each segment of a source.
 func (s *scan) filesOf(ctx context.Context, c *source) (files []*search.File) {
 	log := searchLog(c, s.prepared, s.query.text)
@@ -37,9 +40,10 @@ func (s *scan) filesOf(ctx context.Context, c *source) (files []*search.File) {
 		facts, _ := c.lookUp(ctx, r) // After a failure the outcome is unknown, which the search reports.
 		return facts.Transaction
 	}
+	isBrief := c.bounded() && c.to <= c.from+briefOffsets
 	for i, seg := range c.log.Segments {
 		log.At.File = seg.Log.Path
-		files = append(files, &search.File{Log: log, Content: seg.Log, BaseOffset: seg.BaseOffset, NextBaseOffset: -1})
+		files = append(files, &search.File{Log: log, Content: seg.Log, BaseOffset: seg.BaseOffset, NextBaseOffset: -1, IsBrief: isBrief})
 		if i > 0 && seg.Suffix == logdir.NoSuffix {
 			files[i-1].NextBaseOffset = seg.BaseOffset
 		}
