@@ -15,12 +15,12 @@ import (
 	"kafsck/verdict/narrate"
 )
 
-// lanesOf returns one bar for each copy of a partition.
-func lanesOf(p *model.Partition) []lane {
-	lanes, class := make([]lane, len(p.Copies)), new(verdict.Case).Add(p).Class
+// lanesOf returns one bar for each copy of a partition whose verdict has the given level.
+func lanesOf(p *model.Partition, level narrate.Level) []lane {
+	lanes := make([]lane, len(p.Copies))
 	for i, c := range p.Copies {
 		l := &lanes[i]
-		l.label, l.status = state.CopyLabel(p, c), state.StatusOf(p, class, c)
+		l.label, l.status = state.CopyLabel(p, c), state.StatusOf(p, level, c)
 		l.label += words.Prefixed(" ", l.status.Holding.String())
 		l.level, l.sentence = l.status.Level, replicaSentence(p, c, &l.status)
 		switch {

@@ -74,7 +74,8 @@ func (s *partitionScreen) Waiting() string {
 
 // show builds the chart and the table from the analysed partition.
 func (s *partitionScreen) show(p *model.Partition) ui.Task {
-	s.lanes = lanesOf(p)
+	level, _ := s.Headline()
+	s.lanes = lanesOf(p, level)
 	s.whole = scale{low: 0, high: 1}
 	first := true
 	for i := range s.lanes {

@@ -38,8 +38,8 @@ type Status struct {
 	Worst *finding.Finding
 }
 
-// StatusOf describes a copy of a partition whose verdict has the given class.
-func StatusOf(p *model.Partition, class verdict.Class, c *model.Copy) Status {
+// StatusOf describes a copy of a partition whose verdict has the given level.
+func StatusOf(p *model.Partition, level narrate.Level, c *model.Copy) Status {
 	if c.Err != nil {
 		return Status{Level: narrate.LevelUnread}
 	}
@@ -48,7 +48,7 @@ func StatusOf(p *model.Partition, class verdict.Class, c *model.Copy) Status {
 	if s.Holding == Lacks && !isReplica(c) {
 		s.Holding = NothingLost // files that were set aside are not expected to have the records
 	}
-	worst := max(narrate.ClassLevel(class), narrate.LevelNote)
+	worst := max(level, narrate.LevelNote)
 	for i := range p.Findings {
 		f := &p.Findings[i]
 		if !concerns(f, c) {

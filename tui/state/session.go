@@ -46,6 +46,8 @@ type Session struct {
 	// recent holds the newest full results, at most maxRecent. Any other partition is analysed again when its screen
 	// opens.
 	recent []cachedPartition
+
+	headline headline
 }
 
 // maxUnread bounds the failed reads that are kept.

@@ -22,23 +22,27 @@ type Subject struct {
 	// Options, if set, adjusts the options of the case for this screen.
 	Options func(*incident.Options)
 	started bool
+}
 
-	// sentence caches the verdict on headlineOf, so that a redraw does not add up all findings again.
-	headlineOf *model.Partition
-	level      narrate.Level
-	sentence   string
+// headline is the verdict on one partition. The session keeps the latest, so that neither a redraw nor the next screen adds
+// up all losses again.
+type headline struct {
+	of       *model.Partition
+	level    narrate.Level
+	sentence string
 }
 
 // Headline returns the verdict on the partition, which is worked out once.
 func (a *Subject) Headline() (narrate.Level, string) {
-	if a.headlineOf != a.Result {
-		a.headlineOf = a.Result
-		a.level, a.sentence = narrate.PartitionHeadline(a.Result)
-		if a.level == narrate.LevelOK && UnreadBytes(a.Result) > 0 {
-			a.sentence = "QUICK " + a.sentence
+	h := &a.Session.headline
+	if h.of != a.Result {
+		h.of = a.Result
+		h.level, h.sentence = narrate.PartitionHeadline(a.Result)
+		if h.level == narrate.LevelOK && UnreadBytes(a.Result) > 0 {
+			h.sentence = "QUICK " + h.sentence
 		}
 	}
-	return a.level, a.sentence
+	return h.level, h.sentence
 }
 
 // Partition is the index in Session.Refs.

@@ -120,7 +120,7 @@ func (s *Summary) addCopy(p *model.Partition, c *model.Copy) {
 		s.Cells = append(s.Cells, BrokerCell{Broker: c.Broker, State: c.State})
 		cell = &s.Cells[len(s.Cells)-1]
 	}
-	status := StatusOf(p, s.Class, c)
+	status := StatusOf(p, narrate.ClassLevel(s.Class), c)
 	cell.Level, cell.Holding = max(cell.Level, status.Level), max(cell.Holding, status.Holding)
 	if !c.Readable() {
 		return
