@@ -49,6 +49,16 @@ func (x *Index) firstEndingAfter(offset int64) int {
 	return sort.Search(len(x.maxTo), func(i int) bool { return x.maxTo[i] > offset })
 }
 
+// Split cuts the lineage before the first range that ends after an offset. highest is the highest epoch before the cut, or -1.
+func (x *Index) Split(offset int64) (before, rest Lineage, highest int32) {
+	at := x.firstEndingAfter(offset)
+	highest = -1
+	if at > 0 {
+		highest = max(highest, x.maxEpoch[at-1])
+	}
+	return x.batches[:at], x.batches[at:], highest
+}
+
 // At is [Lineage.At].
 func (x *Index) At(offset int64) int32 { return x.Around(offset, offset+1).At(offset) }
 

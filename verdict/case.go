@@ -293,8 +293,7 @@ func (c *Case) Events() []Event { return c.completed(c.events.List()) }
 
 // OtherElections returns the unclean elections that are not among Events, because no loss is known from them.
 func (c *Case) OtherElections() []Event {
-	events := c.Events()
-	return lists.Without(UncleanElections(c), func(e Event) bool { return slices.ContainsFunc(events, e.Overlaps) })
+	return lists.Without(UncleanElections(c), IndexEvents(c.Events()).Overlaps)
 }
 
 // UncleanElections returns all unclean elections, with or without a loss.

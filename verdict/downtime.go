@@ -72,9 +72,10 @@ func (e *Events) addTakeovers(p *model.Partition, f *model.Facts) {
 // completed adds to the unclean elections among some events what the metadata show of them in all partitions.
 func (c *Case) completed(events []Event) []Event {
 	all := c.takeovers.List()
+	index := IndexEvents(all)
 	for i := range events {
 		e := &events[i]
-		if at := slices.IndexFunc(all, e.Overlaps); at >= 0 && e.Cause == model.CauseUnclean {
+		if at := index.FirstAtSameTime(e); at >= 0 && e.Cause == model.CauseUnclean {
 			e.Elected = max(e.Partitions, all[at].Partitions)
 			e.FromMs = min(e.FromMs, all[at].FromMs)
 			e.ToMs = max(e.ToMs, all[at].ToMs)
@@ -82,10 +83,4 @@ func (c *Case) completed(events []Event) []Event {
 		}
 	}
 	return events
-}
-
-// Overlaps reports whether two events are elections of the same broker at the same time.
-func (e Event) Overlaps(o Event) bool {
-	simultaneous := e.FromMs <= o.ToMs && o.FromMs <= e.ToMs
-	return e.Cluster == o.Cluster && e.Leader == o.Leader && simultaneous
 }

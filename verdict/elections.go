@@ -6,6 +6,7 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/history"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 )
 
 // Elections relates the unclean elections in the metadata to the losses that the logs show.
@@ -72,10 +73,9 @@ func (e *Elections) Add(p *model.Partition) Status {
 		}
 	}
 	other := &model.Partition{Name: p.Name, Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Ruling: p.Ruling}
-	for i := range p.Losses {
-		if l := &p.Losses[i]; l.Counts() && (h == nil || !h.Tells(l)) {
-			other.Losses = append(other.Losses, *l)
-		}
+	other.Losses = lists.Filter(p.Losses, func(l model.Loss) bool { return l.Counts() })
+	if h != nil {
+		other.Losses = h.Untold(other.Losses)
 	}
 	if len(other.Losses) > 0 {
 		e.Others = append(e.Others, other)

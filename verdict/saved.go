@@ -89,12 +89,13 @@ func rangeOf(p *model.Partition, from, to int64, epochs ...int32) model.RecordRa
 
 // findUnkept finds the records that a start could destroy.
 func findUnkept(p *model.Partition, f *model.Facts) {
+	isAbandoned := keep.Abandoned(p)
 	for _, x := range keep.Unkept(p) {
 		r := rangeOf(p, x.From, x.To, x.Epoch)
 		r.Holders = []model.BrokerRef{x.Copy.Broker}
 		r.Bytes = x.Bytes()
 		r.InBundle = x.Copy.Log.FromBundle()
-		r.Abandoned = keep.IsAbandoned(p, x)
+		r.Abandoned = isAbandoned(x)
 		r.Uncompared = keep.IsUncompared(p, x)
 		f.Unkept = append(f.Unkept, r)
 	}

@@ -131,8 +131,8 @@ func afterElection(p *model.Partition, l *model.Loss, wasTruncated bool) Whereab
 	if run == nil {
 		return WhereaboutsUnknown
 	}
-	rejoined, hasRejoined := lists.Find(p.Changes, func(c kraft.Change) bool {
-		return c.LeaderEpoch >= l.Election.Epoch && slices.Contains(c.ISR, run.Broker)
+	rejoined, hasRejoined := lists.Find(kraft.ChangesFrom(p.Changes, l.Election.Epoch), func(c kraft.Change) bool {
+		return slices.Contains(c.ISR, run.Broker)
 	})
 	hasRestarted := run.Replaced.Recorded() && (!hasRejoined || run.Replaced.Offset < rejoined.Offset)
 	end, known := p.EndLeftBy(run)

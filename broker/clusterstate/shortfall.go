@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/format/kraft"
+	"kafsck/internal/lists"
 )
 
 // shortfallMarginMs covers the time that a leader needs to learn of a change, and the difference between the clocks of the
@@ -17,7 +18,9 @@ type shortfall struct {
 	fromMs, toMs int64
 }
 
-// Shortfalls are the times in which a partition's ISR was below min.insync.replicas. A leader then refuses acks=all before it
+func epochOf(s *shortfall) int32 { return s.epoch }
+
+// Shortfalls are the times, oldest first, in which a partition's ISR was below min.insync.replicas. A leader then refuses acks=all before it
 // appends (Partition.appendRecordsToLeader), so the producer of any record from that time saw no error.
 type Shortfalls []shortfall
 
@@ -29,7 +32,8 @@ func (list Shortfalls) Has(epoch int32, ms int64) bool {
 
 // Began returns when the shortfall began that has an epoch and a time.
 func (list Shortfalls) Began(epoch int32, ms int64) (fromMs int64, found bool) {
-	i := slices.IndexFunc(list, func(s shortfall) bool { return s.epoch == epoch && s.fromMs <= ms && ms <= s.toMs })
+	list = lists.Between(list, epoch, epoch, epochOf)
+	i := slices.IndexFunc(list, func(s shortfall) bool { return s.fromMs <= ms && ms <= s.toMs })
 	if i < 0 {
 		return 0, false
 	}
@@ -66,7 +70,7 @@ func ShortfallsOf(config TopicConfig, changes []kraft.Change, static int) (list 
 				sinceMs = math.MaxInt64
 			} else if next.LeaderEpoch == c.LeaderEpoch && !isBelow(next) {
 				// A producer that was refused sends its batch again with the old timestamp.
-				list = slices.DeleteFunc(list, func(s shortfall) bool { return s.epoch == c.LeaderEpoch })
+				list = lists.Through(list, c.LeaderEpoch-1, epochOf)
 				continue
 			}
 		}
@@ -77,23 +81,21 @@ func ShortfallsOf(config TopicConfig, changes []kraft.Change, static int) (list 
 
 // withChangesOfMinISR repeats the state of a partition wherever the setting may have changed.
 func withChangesOfMinISR(config TopicConfig, changes []kraft.Change) []kraft.Change {
-	states := slices.Clone(changes)
-	for _, set := range config.state.Configs {
-		isOfOtherTopic := set.ResourceType == kraft.ResourceTopic && set.ResourceName != config.topic
-		if set.Name != MinISR || set.FromSnapshot || isOfOtherTopic {
+	states := make([]kraft.Change, 0, len(changes))
+	for _, set := range config.state.ConfigsFor(config.topic) {
+		if set.Name != MinISR || set.FromSnapshot {
 			continue
 		}
-		at := len(states)
-		for at > 0 && states[at-1].Offset > set.Offset {
-			at--
-		}
-		if at > 0 {
-			c := states[at-1]
+		later := kraft.ChangesSince(changes, set.Offset+1)
+		states = append(states, changes[:len(changes)-len(later)]...)
+		changes = later
+		if len(states) > 0 {
+			c := lists.Last(states)
 			c.Offset = set.Offset
 			c.TimeMs = set.TimeMs
 			c.FromSnapshot = false
-			states = slices.Insert(states, at, c)
+			states = append(states, c)
 		}
 	}
-	return states
+	return append(states, changes...)
 }

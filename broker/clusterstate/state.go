@@ -68,6 +68,9 @@ type State struct {
 
 	indexOnce sync.Once
 	configs   map[configKey][]*kraft.ConfigChange
+	// ofTopic and ofNoTopic have the positions in Configs, by the name of the topic and for all other resources.
+	ofTopic   map[string][]int
+	ofNoTopic []int
 	byName    map[string][]*kraft.Topic
 	numbers   map[wire.UUID][]int32 // of the partitions, ascending
 }
@@ -86,9 +89,15 @@ type configKey struct {
 // buildIndexes runs on first use, so that a State can be written as a plain literal.
 func (s *State) buildIndexes() {
 	s.configs, s.byName = map[configKey][]*kraft.ConfigChange{}, map[string][]*kraft.Topic{}
-	for c := range lists.Pointers(s.Configs) {
-		key := configKey{c.ResourceType, c.ResourceName, c.Name}
-		lists.AppendAt(s.configs, key, c)
+	s.ofTopic = map[string][]int{}
+	for i := range s.Configs {
+		c := &s.Configs[i]
+		lists.AppendAt(s.configs, configKey{c.ResourceType, c.ResourceName, c.Name}, c)
+		if c.ResourceType == kraft.ResourceTopic {
+			lists.AppendAt(s.ofTopic, c.ResourceName, i)
+		} else {
+			s.ofNoTopic = append(s.ofNoTopic, i)
+		}
 	}
 	for _, t := range s.Topics {
 		lists.AppendAt(s.byName, t.Name, t)
@@ -168,16 +177,22 @@ func (s *State) PartitionsOf(topic wire.UUID) iter.Seq2[int32, *kraft.Partition]
 // given offset. It applies no defaults; use [TopicConfig] to learn which value was in force.
 func (s *State) Config(at int64, resourceType int8, resource, key string) (value string, ok bool) {
 	s.indexOnce.Do(s.buildIndexes)
-	for _, c := range slices.Backward(s.configs[configKey{resourceType, resource, key}]) {
-		switch {
-		case c.Offset > at:
-			continue
-		case c.Value == nil: // the setting was deleted
-			return "", false
-		}
-		return *c.Value, true
+	changes := lists.Through(s.configs[configKey{resourceType, resource, key}], at, func(c **kraft.ConfigChange) int64 { return (*c).Offset })
+	if len(changes) == 0 || lists.Last(changes).Value == nil { // never set, or deleted
+		return "", false
 	}
-	return "", false
+	return *lists.Last(changes).Value, true
+}
+
+// ConfigsFor returns Configs without the changes of other topics.
+func (s *State) ConfigsFor(topic string) (out []kraft.ConfigChange) {
+	s.indexOnce.Do(s.buildIndexes)
+	positions := slices.Concat(s.ofTopic[topic], s.ofNoTopic)
+	slices.Sort(positions)
+	for _, i := range positions {
+		out = append(out, s.Configs[i])
+	}
+	return out
 }
 
 // SettingsAt returns, for each setting stored at an offset, the change that set its value, oldest first. None of the

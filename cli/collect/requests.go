@@ -104,11 +104,12 @@ func (x *collection) newJob(d *logDir, p *logdir.Partition, requests []Request) 
 		if !hasDetail || !r.isFor(p.LogDir.Broker) {
 			continue
 		}
-		j.ranges = lists.AppendNew(j.ranges, r.Range)
+		j.ranges = append(j.ranges, r.Range)
 		if r.Dir == path.Base(p.Dir) {
 			j.requests = append(j.requests, r)
 		}
 	}
+	j.ranges = lists.WithoutRepeats(j.ranges)
 	return j
 }
 

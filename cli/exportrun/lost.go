@@ -125,6 +125,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *model.Partition, out *inve
 		x.describeGivenUp(ctx, p)
 		return nil
 	}
+	p.Facts = verdict.FactsOf(p) // each of the sums asks for them
 	text.AddLosses(p)
 	hasHeldLoss := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && len(l.HeldBy) > 0 })
 	x.hasHeldLoss = x.hasHeldLoss || hasHeldLoss

@@ -5,11 +5,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/lists"
 )
 
 type configKey struct {
 	resourceType       int8
 	resourceName, name string
+}
+
+// ConfigsBetween returns those of some changes in metadata order that lie strictly between two metadata offsets.
+func ConfigsBetween(changes []ConfigChange, after, before int64) []ConfigChange {
+	return lists.Between(changes, after+1, before-1, func(c *ConfigChange) int64 { return c.Offset })
 }
 
 // Config returns a configuration as it was after the record at a metadata offset,

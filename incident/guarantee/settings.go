@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
-	"kafsck/format/kraft"
 	"kafsck/incident/model"
 )
 
@@ -25,12 +24,11 @@ func valuesOf(p *model.Partition, broker int32, name string, sinceMs, until int6
 		return nil
 	}
 	offsets := []int64{until}
-	for _, c := range slices.Backward(p.Cluster.State.Configs) {
+	for _, c := range slices.Backward(p.Cluster.State.ConfigsFor(p.Topic)) {
 		if c.Offset <= first.Offset || c.TimeMs < sinceMs {
 			break
 		}
-		isOfOtherTopic := c.ResourceType == kraft.ResourceTopic && c.ResourceName != p.Topic
-		if c.Offset <= until && !isOfOtherTopic {
+		if c.Offset <= until {
 			offsets = append(offsets, c.Offset-1)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"kafsck/broker/zkstate"
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
-	"kafsck/internal/lists"
 	"kafsck/internal/words"
 )
 
@@ -135,12 +134,10 @@ func (h *History) Happened(p *PartitionHistory, i int) string {
 // The setting may be that of the topic, a broker or the cluster. The controller clears the ELR when it changes
 // (KIP-966).
 func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
-	for c := range lists.Pointers(h.State.Configs) {
-		if c.Name == "min.insync.replicas" && !c.FromSnapshot && c.TimeMs == at.TimeMs && c.Offset > from && c.Offset < at.Offset && (c.ResourceType != kraft.ResourceTopic || c.ResourceName == topic) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(kraft.ConfigsBetween(h.State.Configs, from, at.Offset), func(c kraft.ConfigChange) bool {
+		applies := c.Name == "min.insync.replicas" && (c.ResourceType != kraft.ResourceTopic || c.ResourceName == topic)
+		return applies && !c.FromSnapshot && c.TimeMs == at.TimeMs
+	})
 }
 
 // describeReassignment describes a change of the replica set.

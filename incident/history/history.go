@@ -406,11 +406,10 @@ func (h *History) countAll(minISR int, source string) {
 	for id, b := range h.State.Brokers {
 		of(id).lifecycle(h, b)
 	}
-	cuts := h.minISRCuts()
 	for _, p := range h.Partitions {
 		p.findUnclean(h)
 		p.count(h, of)
-		p.underMinISR(h, cuts, minISR, source)
+		p.underMinISR(h, minISR, source)
 	}
 	for _, id := range lists.SortedKeys(brokers) {
 		h.Brokers = append(h.Brokers, brokers[id])

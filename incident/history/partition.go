@@ -312,16 +312,27 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition, disca
 	}
 }
 
-// Tells reports whether a loss belongs to an unclean election of this history.
-func (p *PartitionHistory) Tells(l *model.Loss) bool {
-	isSame := func(x model.Loss) bool {
-		hasSameOffsets := equal(x.From, l.From) && equal(x.To, l.To)
-		return hasSameOffsets && x.Cause == l.Cause && slices.Equal(x.Epochs, l.Epochs)
+// Untold returns the losses that belong to no unclean election of this history.
+func (p *PartitionHistory) Untold(losses []model.Loss) []model.Loss {
+	told := map[lossKey]bool{}
+	for u := range lists.Pointers(p.Unclean) {
+		for l := range lists.Pointers(u.Losses) {
+			told[keyOf(l)] = true
+		}
 	}
-	return slices.ContainsFunc(p.Unclean, func(u UncleanElection) bool { return slices.ContainsFunc(u.Losses, isSame) })
+	return lists.Filter(losses, func(l model.Loss) bool { return !told[keyOf(&l)] })
 }
 
-func equal(a, b *int64) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
+// lossKey is equal for the copies of a loss. An unknown offset is -1.
+type lossKey struct {
+	from, to      int64
+	cause, epochs string
+}
+
+func keyOf(l *model.Loss) lossKey {
+	unknown := new(int64(-1))
+	return lossKey{*cmp.Or(l.From, unknown), *cmp.Or(l.To, unknown), l.Cause, fmt.Sprint(l.Epochs)}
+}
 
 // lostBy returns the election that discarded a loss, or -1. That is the first unclean election of another broker after
 // the newest epoch of the lost records.
@@ -335,9 +346,9 @@ func (p *PartitionHistory) lostBy(l *model.Loss) int {
 	if len(l.Epochs) == 0 || l.Election != nil {
 		return -1
 	}
-	newest := slices.Max(l.Epochs)
-	for u := range lists.Pointers(p.Unclean) {
-		if !u.SameLeader && p.Changes[u.Index].LeaderEpoch > newest {
+	epochOf := func(u *UncleanElection) int64 { return int64(p.Changes[u.Index].LeaderEpoch) }
+	for u := range lists.Pointers(lists.From(p.Unclean, int64(slices.Max(l.Epochs))+1, epochOf)) {
+		if !u.SameLeader {
 			return u.Index
 		}
 	}
@@ -430,9 +441,9 @@ func difference(before, after []int32) (left, joined []int32) {
 // cut is a change of min.insync.replicas.
 type cut struct{ offset, ms int64 }
 
-// minISRCuts are the changes of min.insync.replicas, in metadata order.
-func (h *History) minISRCuts() (out []cut) {
-	for c := range lists.Pointers(h.State.Configs) {
+// minISRCuts are the changes of min.insync.replicas that can apply to a topic, in metadata order.
+func (h *History) minISRCuts(topic string) (out []cut) {
+	for c := range lists.Pointers(h.State.ConfigsFor(topic)) {
 		if c.Name == "min.insync.replicas" {
 			out = append(out, cut{c.Offset, c.TimeMs})
 		}
@@ -442,7 +453,8 @@ func (h *History) minISRCuts() (out []cut) {
 
 // underMinISR adds up the time with too few in-sync replicas. A state during which the setting changed is counted in
 // two parts.
-func (p *PartitionHistory) underMinISR(h *History, cuts []cut, static int, staticSource string) {
+func (p *PartitionHistory) underMinISR(h *History, static int, staticSource string) {
+	cuts := h.minISRCuts(p.Topic.Name)
 	n := &p.Churn
 	known, total, under := true, int64(0), false
 	for i := range p.Changes {
@@ -482,11 +494,7 @@ func (p *PartitionHistory) underMinISR(h *History, cuts []cut, static int, stati
 
 // UncleanAt is the unclean election that change i is, nil if it is none.
 func (p *PartitionHistory) UncleanAt(i int) *UncleanElection {
-	k := slices.IndexFunc(p.Unclean, func(u UncleanElection) bool { return u.Index == i })
-	if k < 0 {
-		return nil
-	}
-	return &p.Unclean[k]
+	return lists.LastOrNil(lists.Between(p.Unclean, i, i, func(u *UncleanElection) int { return u.Index }))
 }
 
 // hasLoss reports whether one of the election's losses has the grade.

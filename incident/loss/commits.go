@@ -158,8 +158,9 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 	}
 	for _, h := range holders {
 		for _, r := range h.Log.Lineage {
-			w.Epochs[h.Index] = lists.AppendNew(w.Epochs[h.Index], r.Epoch)
+			w.Epochs[h.Index] = append(w.Epochs[h.Index], r.Epoch)
 		}
+		w.Epochs[h.Index] = lists.WithoutRepeats(w.Epochs[h.Index])
 	}
 	return w
 }

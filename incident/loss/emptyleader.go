@@ -8,7 +8,6 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
-	"kafsck/internal/lists"
 )
 
 // emptyLeaderTraces finds the leaders that began again at offset 0 on a new disk. The last in-sync replica stops, its disk
@@ -29,12 +28,12 @@ func emptyLeaderTraces(p *model.Partition, leader *model.Copy) (out []model.Loss
 				Claim: fmt.Sprintf("broker %d was elected for epoch %d with a new disk, which had none of the earlier records", c.Leader, c.LeaderEpoch)})
 			l.To = nil
 			l.Records = nil
-			l.Epochs = append(l.Epochs, epochs...)
+			l.Epochs = append(l.Epochs, slices.Compact(epochs)...)
 			out = append(out, l)
 			epochs = nil
 		}
 		if c.Leader >= 0 {
-			epochs = lists.AppendNew(epochs, c.LeaderEpoch)
+			epochs = append(epochs, c.LeaderEpoch)
 		}
 	}
 	return out

@@ -74,9 +74,10 @@ func (j *Finder) tracesOfDisks(d *model.DiskLoss, from int64) []model.Loss {
 	var epochs []int32
 	for _, c := range p.Changes {
 		if c.Leader >= 0 && c.Offset <= d.Last.Offset {
-			epochs = lists.AppendNew(epochs, c.LeaderEpoch)
+			epochs = append(epochs, c.LeaderEpoch)
 		}
 	}
+	epochs = slices.Compact(epochs)
 	var furthest placed
 	for _, c := range j.PlacedCommits() {
 		if c.Epoch <= d.Last.LeaderEpoch && c.Offset > furthest.Offset {

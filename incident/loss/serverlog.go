@@ -148,12 +148,12 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 	if newest < oldest || newest >= t.epoch {
 		newest = t.epoch - 1
 	}
-	for _, c := range p.Changes {
-		if c.Leader >= 0 && c.LeaderEpoch >= oldest && c.LeaderEpoch <= newest {
-			out = lists.AppendNew(out, c.LeaderEpoch)
+	for _, c := range kraft.ChangesBetween(p.Changes, oldest, newest) {
+		if c.Leader >= 0 {
+			out = append(out, c.LeaderEpoch)
 		}
 	}
-	return out
+	return slices.Compact(out)
 }
 
 // lostOf returns the truncated offsets whose records the leader cannot have, because its log ends below them or has

@@ -304,12 +304,9 @@ func watermarksAbove(p *model.Partition, end int64) (proofs []commitment.Evidenc
 func forkReachesEnd(p *model.Partition, log *model.Copy, traces []model.Loss) bool {
 	end := log.Log.LogEndOffset
 	reaches := func(l model.Loss) bool { return l.From != nil && l.To != nil && *l.From < end && end <= *l.To }
+	isReached := slices.ContainsFunc(p.Losses, reaches) || slices.ContainsFunc(traces, reaches)
 	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
-		if !c.Unclean {
-			return false
-		}
-		hasNotWrittenSince := log.Log.Epochs().Latest() < c.LeaderEpoch
-		return hasNotWrittenSince || slices.ContainsFunc(p.Losses, reaches) || slices.ContainsFunc(traces, reaches)
+		return c.Unclean && (isReached || log.Log.Epochs().Latest() < c.LeaderEpoch)
 	})
 }
 

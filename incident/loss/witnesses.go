@@ -250,9 +250,8 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	}
 	w := &commitment.ISRHistory{Source: m.Source.Name, Numbering: m.Source.Numbering, Files: m.Source.Files, Epochs: map[int32][]commitment.ISRWindow{}}
 	changes := p.Changes
-	settings := lists.Filter(m.Configs, func(cfg kraft.ConfigChange) bool {
-		ofOtherTopic := cfg.ResourceType == kraft.ResourceTopic && cfg.ResourceName != p.Metadata.Topic.Name
-		return cfg.Name == clusterstate.MinISR && !cfg.FromSnapshot && !ofOtherTopic
+	settings := lists.Filter(m.ConfigsFor(p.Metadata.Topic.Name), func(cfg kraft.ConfigChange) bool {
+		return cfg.Name == clusterstate.MinISR && !cfg.FromSnapshot
 	})
 	for i := range changes {
 		c := &changes[i]
@@ -266,10 +265,8 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		// A change of min.insync.replicas inside the window cuts it in two.
 		type cut struct{ offset, ms int64 }
 		cuts := []cut{{c.Offset, c.TimeMs}}
-		for _, cfg := range settings {
-			if cfg.Offset > c.Offset && cfg.Offset < endOffset {
-				cuts = append(cuts, cut{cfg.Offset, cfg.TimeMs})
-			}
+		for _, cfg := range kraft.ConfigsBetween(settings, c.Offset, endOffset) {
+			cuts = append(cuts, cut{cfg.Offset, cfg.TimeMs})
 		}
 		for k, at := range cuts {
 			win := commitment.ISRWindow{FromMs: at.ms, ToMs: endMs, ISR: c.ISR, Replicas: len(c.Replicas), MetadataOffset: c.Offset}

@@ -142,10 +142,9 @@ func SettingChanges(state *clusterstate.State, topic *kraft.Topic, names ...stri
 	if state == nil || topic == nil {
 		return nil
 	}
-	return lists.Filter(state.Configs, func(c kraft.ConfigChange) bool {
+	return lists.Filter(state.ConfigsFor(topic.Name), func(c kraft.ConfigChange) bool {
 		inLifetime := c.Offset >= topic.CreatedAt && (topic.RemovedAt < 0 || c.Offset < topic.RemovedAt)
-		ofTopic := c.ResourceType == kraft.ResourceTopic && c.ResourceName == topic.Name
-		return inLifetime && ofTopic && slices.Contains(names, c.Name)
+		return inLifetime && c.ResourceType == kraft.ResourceTopic && slices.Contains(names, c.Name)
 	})
 }
 

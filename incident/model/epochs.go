@@ -363,10 +363,10 @@ func (e *Epochs) unwritten() (out []int32) {
 	}
 	for _, x := range e.Elections {
 		if x.Leader >= 0 && !known[x.Epoch] && x.Epoch > oldest {
-			out = lists.AppendNew(out, x.Epoch)
+			out = append(out, x.Epoch)
 		}
 	}
-	return out
+	return slices.Compact(out)
 }
 
 // LacksElectionAfter reports whether only a snapshot shows that a leader epoch has been followed by others. That snapshot

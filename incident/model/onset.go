@@ -66,7 +66,10 @@ func (o Onset) Follows(ms int64) bool { return 0 < ms && ms < int64(o) }
 // leaderlessSinceMs returns when the partition lost the leader that an election replaced.
 func (p *Partition) leaderlessSinceMs(e *Election) int64 {
 	ms := e.TimeMs
-	at := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == e.Epoch })
+	if len(kraft.ChangesIn(p.Changes, e.Epoch)) == 0 {
+		return ms
+	}
+	at := len(p.Changes) - len(kraft.ChangesFrom(p.Changes, e.Epoch))
 	for ; at > 0 && p.Changes[at-1].Leader < 0; at-- {
 		ms = p.Changes[at-1].TimeMs
 	}

@@ -160,10 +160,12 @@ func (t *Tracer) readsOfRemoved(ctx context.Context, cluster *model.Cluster) (ou
 }
 
 func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
+	positions := map[int64]int{} // in l.cuts, by offset
 	add := func(offset, crashMs int64) {
-		if i := slices.IndexFunc(l.cuts, func(c cut) bool { return c.offset == offset }); i >= 0 {
+		if i, found := positions[offset]; found {
 			l.cuts[i].crashMs = min(l.cuts[i].crashMs, crashMs)
 		} else {
+			positions[offset] = len(l.cuts)
 			l.cuts = append(l.cuts, cut{offset, -1, math.MaxInt64, crashMs})
 		}
 	}

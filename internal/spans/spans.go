@@ -86,6 +86,12 @@ func Contains[S ~span](list []S, from, to int64) bool {
 	return slices.ContainsFunc(list, func(s S) bool { return span(s).From <= from && to <= span(s).To })
 }
 
+// ContainsSorted is Contains in logarithmic time, for ranges that ascend and are disjoint.
+func ContainsSorted[S ~span](list []S, from, to int64) bool {
+	i := sort.Search(len(list), func(i int) bool { return span(list[i]).To >= to })
+	return i < len(list) && span(list[i]).From <= from
+}
+
 // OverlapsSorted is Overlaps in logarithmic time, for ranges that ascend and are disjoint.
 func OverlapsSorted[S ~span](list []S, from, to int64) bool {
 	i := sort.Search(len(list), func(i int) bool { return span(list[i]).To > from })

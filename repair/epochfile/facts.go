@@ -208,18 +208,18 @@ type batchGap struct {
 
 // gapAt returns the gap at an offset. If a batch has that offset, the gap is empty and below is that batch's epoch.
 func (f *facts) gapAt(offset int64) batchGap {
-	g := batchGap{from: math.MinInt64, to: f.end, below: -1, above: math.MaxInt32}
-	for _, r := range f.lineage {
-		switch {
-		case offset >= r.To:
-			g.from, g.below = r.To, max(g.below, r.Epoch)
-		case offset >= r.From:
-			return batchGap{offset, offset, r.Epoch, r.Epoch}
-		default:
-			return batchGap{g.from, r.From, g.below, r.Epoch}
-		}
+	before, rest, below := f.log.Epochs().Split(offset)
+	from := int64(math.MinInt64)
+	if len(before) > 0 {
+		from = lists.Last(before).To
 	}
-	return g
+	switch {
+	case len(rest) == 0:
+		return batchGap{from, f.end, below, math.MaxInt32}
+	case offset >= rest[0].From:
+		return batchGap{offset, offset, rest[0].Epoch, rest[0].Epoch}
+	}
+	return batchGap{from, rest[0].From, below, rest[0].Epoch}
 }
 
 // contradiction explains why the batches rule out an entry that no batch confirms. It returns "" if they allow the

@@ -3,10 +3,10 @@ package producers
 import (
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
@@ -88,12 +88,7 @@ func (q *snapshotQueue) checkRest(w *Watcher) error {
 // startsSegment reports whether a segment starts at an offset. Kafka takes snapshots there and at the log
 // end. A snapshot at any other offset is a leftover, and the batches that it describes may be gone.
 func startsSegment(l *watch.Log, offset int64) bool {
-	for i := range slices.Backward(l.Segments) {
-		if l.Segments[i].BaseOffset == offset {
-			return true
-		}
-	}
-	return false
+	return len(lists.Between(l.Segments, offset, offset, func(s **logdir.Segment) int64 { return (*s).BaseOffset })) > 0
 }
 
 // checkSnapshot decodes a snapshot. If compare is true, the current state must be the one at the snapshot's

@@ -210,9 +210,9 @@ func (t *Diff) classify(x *model.Partition) {
 				t.mayNotLag = true
 				text = lagWithoutLeader(d)
 			}
-			ranges = lists.AppendNew(ranges, normalRange{fmt.Sprintf("%s, %s: %s", name, words.Offsets(d.From, d.To), text), lagOf(d)})
+			ranges = append(ranges, normalRange{fmt.Sprintf("%s, %s: %s", name, words.Offsets(d.From, d.To), text), lagOf(d)})
 		}
-		t.normal = append(t.normal, ranges...)
+		t.normal = append(t.normal, lists.WithoutRepeats(ranges)...)
 		if t.lags == nil {
 			t.lags = lagSums{}
 		}

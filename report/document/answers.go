@@ -75,8 +75,9 @@ func (d *Document) happened() (text []string) {
 			text = append(text, sentence(openings[s.Class]+s.Text)+words.If(s.Gist == "", "", " "+sentence(s.Gist)))
 		}
 	}
+	told := verdict.IndexEvents(events)
 	for i, e := range slices.Concat(d.others.undetermined, d.others.harmless) {
-		if !slices.ContainsFunc(events, e.Overlaps) {
+		if !told.Overlaps(e) {
 			text = append(text, cause(&e)+words.If(i < len(d.others.undetermined), " These inputs do not show what it lost.", " No loss is known from it."))
 		}
 	}

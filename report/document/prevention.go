@@ -45,7 +45,7 @@ func lessonsOf(p *model.Partition, l *model.Loss) (list []lesson) {
 	before := p.Changes // the states up to the loss
 	if e := l.Election; e != nil {
 		config = config.At(e.Offset)
-		if at := slices.IndexFunc(before, func(c kraft.Change) bool { return c.Offset >= e.Offset }); at > 0 {
+		if at := len(before) - len(kraft.ChangesSince(before, e.Offset)); at > 0 {
 			before = before[:at]
 		}
 	}

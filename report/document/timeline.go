@@ -198,7 +198,7 @@ func moments(h *history.History, crashes []crash, c *chart) map[moment]occurrenc
 				continue
 			}
 			before := p.Changes[i-1]
-			unclean := slices.ContainsFunc(p.Unclean, func(u history.UncleanElection) bool { return u.Index == i })
+			unclean := p.UncleanAt(i) != nil
 			if unclean || x.Leader >= 0 && x.Leader != before.Leader {
 				add(x.Offset, x.TimeMs, x.Leader, words.If(unclean, electedUnclean, elected), 1)
 			}

@@ -82,7 +82,8 @@ func (t *History) block(h *history.History, p *history.PartitionHistory) []strin
 	}
 	for i := range p.Unclean {
 		lines := narrate.UncleanElection(p, &p.Unclean[i])
-		out = slices.Concat(out, page.Narration(2, lines[:1]), page.Narration(4, lines[1:]))
+		out = append(out, page.Narration(2, lines[:1])...)
+		out = append(out, page.Narration(4, lines[1:])...)
 	}
 	out.Add(t.changes(h, p)...)
 	out.Add(t.deletions(p)...)

@@ -31,7 +31,7 @@ func otherLost(p *model.Partition, pieces []Piece) (list []Piece) {
 	}
 	for l := range model.Pieces(p.Losses) {
 		holders := HoldersOf(l, sources)
-		needsNothing := func(c *model.Copy) bool { return c.Log.FromBundle() || spans.Contains(kept[c], *l.From, *l.To) }
+		needsNothing := func(c *model.Copy) bool { return c.Log.FromBundle() || spans.ContainsSorted(kept[c], *l.From, *l.To) }
 		if len(holders) > 0 && !slices.ContainsFunc(holders, needsNothing) {
 			list = append(list, Piece{replica.Span{From: *l.From, To: *l.To}, holders[0].EpochAt(*l.From), holders[0]})
 		}

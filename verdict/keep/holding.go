@@ -43,6 +43,11 @@ func (h Holding) Remove(from, to int64) {
 
 // Lacks returns the parts of [from, to) that h has in none of the given epochs.
 func (h Holding) Lacks(from, to int64, epochs ...int32) []replica.Span {
+	for _, epoch := range epochs {
+		if spans.ContainsSorted(h[epoch], from, to) {
+			return nil // the usual case, which is asked for each epoch of each pair of copies
+		}
+	}
 	have := spans.ClipSorted(h[AnyEpoch], from, to)
 	for _, epoch := range epochs {
 		have = append(have, spans.ClipSorted(h[epoch], from, to)...)
@@ -90,7 +95,7 @@ var damage = []anomaly.Kind{anomaly.BadChecksum, check.UnknownMagic, anomaly.Jun
 // cleaner has emptied.
 func Intact(p *model.Partition, c *model.Copy) Holding {
 	l := c.Log
-	h := Holding{}
+	h := make(Holding, len(l.Lineage))
 	for _, r := range l.Lineage {
 		h.Add(r.Epoch, r.From, r.To)
 	}

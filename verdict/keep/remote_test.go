@@ -33,9 +33,7 @@ func TestUnkeptBelowTheLeadersSegments(t *testing.T) {
 		{"Segments that were not copied have not expired", "create 1,2 \n" + unclean + old + leader + "epochs 0:0 1:5", answer{"1 e0:5..10", true, false}},
 	}.Check(t, incident.Options{Running: []int32{2}}, func(p *model.Partition) answer {
 		pieces := keep.Unkept(p)
-		holds := func(test func(*model.Partition, keep.Piece) bool) bool {
-			return slices.ContainsFunc(pieces, func(x keep.Piece) bool { return test(p, x) })
-		}
-		return answer{describe(pieces), holds(keep.IsAbandoned), holds(keep.IsUncompared)}
+		isUncompared := func(x keep.Piece) bool { return keep.IsUncompared(p, x) }
+		return answer{describe(pieces), slices.ContainsFunc(pieces, keep.Abandoned(p)), slices.ContainsFunc(pieces, isUncompared)}
 	})
 }

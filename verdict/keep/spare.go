@@ -11,6 +11,7 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/copywindow"
@@ -49,9 +50,10 @@ func Sources(p *model.Partition) []*model.Copy {
 func Unkept(p *model.Partition) (list []Piece) {
 	sources := Sources(p)
 	survivors, leader := survivorsOf(p)
+	intact := onceEach(p, Intact)
 	taken := Holding{}
 	for _, c := range sources {
-		own := Intact(p, c)
+		own := intact(c)
 		lacked := Holding{}
 		for _, h := range survivors {
 			lacked.Merge(own.Without(h))
@@ -75,7 +77,7 @@ func Unkept(p *model.Partition) (list []Piece) {
 		}
 	}
 	return slices.DeleteFunc(list, func(x Piece) bool {
-		return slices.ContainsFunc(sources, func(c *model.Copy) bool { return isBundled(p, c, x) })
+		return slices.ContainsFunc(sources, func(c *model.Copy) bool { return isBundled(c, intact(c), x) })
 	})
 }
 
@@ -94,19 +96,46 @@ func servedElsewhere(p *model.Partition, c *model.Copy, sources []*model.Copy) H
 	return h
 }
 
-// IsAbandoned reports whether a replica truncates a piece as soon as it follows a leader, which takes no step if its broker
-// runs. An unclean election has left those records behind, so nothing proves that they were never committed.
-func IsAbandoned(p *model.Partition, x Piece) bool {
-	isListed := func(k model.KnownLoss) bool { return k.Loss.Overlaps(x.From, x.To) }
-	isLaterUnclean := func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > x.Epoch }
-	followsUnclean := !p.Stale && x.Epoch >= 0 && slices.ContainsFunc(p.Changes, isLaterUnclean)
-	if x.Copy.State != replica.Live || !followsUnclean || slices.ContainsFunc(p.Known.Losses, isListed) {
-		return false
-	}
-	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool {
-		mayLead := c == p.Ruling.LeaderCopy || (p.Ruling.Leader == nil && c.Broker.In(p.Ruling.Eligible))
-		return mayLead && c != x.Copy && len(afterStart(p, c).Lacks(x.From, x.To, x.Epoch)) > 0
+// Abandoned returns a test of whether a replica truncates a piece as soon as it follows a leader, which takes no step if its
+// broker runs. An unclean election has left those records behind, so nothing proves that they were never committed.
+func Abandoned(p *model.Partition) func(Piece) bool {
+	lastUnclean := lastUncleanEpoch(p)
+	leaders := lists.Filter(p.ReadableLive(), func(c *model.Copy) bool {
+		return c == p.Ruling.LeaderCopy || (p.Ruling.Leader == nil && c.Broker.In(p.Ruling.Eligible))
 	})
+	held := onceEach(p, afterStart)
+	return func(x Piece) bool {
+		isListed := func(k model.KnownLoss) bool { return k.Loss.Overlaps(x.From, x.To) }
+		followsUnclean := !p.Stale && 0 <= x.Epoch && x.Epoch < lastUnclean
+		if x.Copy.State != replica.Live || !followsUnclean || slices.ContainsFunc(p.Known.Losses, isListed) {
+			return false
+		}
+		return slices.ContainsFunc(leaders, func(c *model.Copy) bool {
+			return c != x.Copy && len(held(c).Lacks(x.From, x.To, x.Epoch)) > 0
+		})
+	}
+}
+
+// lastUncleanEpoch returns the highest leader epoch of an unclean election, or -1.
+func lastUncleanEpoch(p *model.Partition) int32 {
+	last := int32(-1)
+	for c := range lists.Pointers(p.Changes) {
+		if c.Unclean {
+			last = max(last, c.LeaderEpoch)
+		}
+	}
+	return last
+}
+
+// onceEach remembers the holding of each copy, because a partition can have a piece for each of its epochs.
+func onceEach(p *model.Partition, holdingOf func(*model.Partition, *model.Copy) Holding) func(*model.Copy) Holding {
+	known := map[*model.Copy]Holding{}
+	return func(c *model.Copy) Holding {
+		if known[c] == nil {
+			known[c] = holdingOf(p, c)
+		}
+		return known[c]
+	}
 }
 
 // TrustedLeader returns the running leader whose records Unkept leaves out although another replica lacks some, or nil.
@@ -147,7 +176,7 @@ func survivorsOf(p *model.Partition) (list []Holding, leader *model.Copy) {
 
 // isBundled reports whether c is a bundle with the records of a piece, or one to which they can no longer be added
 // because its log has changed.
-func isBundled(p *model.Partition, c *model.Copy, x Piece) bool {
+func isBundled(c *model.Copy, intact Holding, x Piece) bool {
 	if !c.Log.FromBundle() {
 		return false
 	}
@@ -156,7 +185,7 @@ func isBundled(p *model.Partition, c *model.Copy, x Piece) bool {
 		return lack == nil || lack.Anew
 	}
 	canStandIn := x.Epoch >= 0 && c.Log.LogStartOffset <= max(x.From, x.Copy.Log.LogStartOffset)
-	return lack == nil && canStandIn && len(Intact(p, c).Lacks(x.From, x.To, x.Epoch)) == 0
+	return lack == nil && canStandIn && len(intact.Lacks(x.From, x.To, x.Epoch)) == 0
 }
 
 // ToCollect returns the pieces that Unkept finds, up to a size of limit bytes each. It adds the first records of the

@@ -101,10 +101,10 @@ func missingCauses(x *verdict.Closing) string {
 	var list []string
 	for g := range lists.Pointers(x.Check.Gaps) {
 		if l := x.CauseOf(g); l != nil {
-			list = lists.AppendNew(list, cmp.Or(Causes[l.Cause], l.Cause)+electedAt(l))
+			list = append(list, cmp.Or(Causes[l.Cause], l.Cause)+electedAt(l))
 		}
 	}
-	return strings.Join(words.First(list, shownTopics), "; ")
+	return strings.Join(words.First(lists.WithoutRepeats(list), shownTopics), "; ")
 }
 
 // ClosingLines returns the rows below the headline of the closing check.

@@ -125,7 +125,7 @@ func (t *GroupResult) expired() []GroupHeadline {
 			if !p.Deleted || (v.Live() > 0 && !closing.HasTopic([]*model.Cluster{v.Cluster}, p.Topic)) {
 				continue
 			}
-			groups = lists.AppendNew(groups, v.Group)
+			groups = append(groups, v.Group)
 			place := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
 			if len(places) <= shown {
 				place += t.lastOffset(&p)
@@ -136,7 +136,7 @@ func (t *GroupResult) expired() []GroupHeadline {
 	if len(groups) == 0 {
 		return nil
 	}
-	return []GroupHeadline{{"EXPIRED", "the offsets of " + words.Some(groups, shown) + " have expired or were deleted in " + words.Some(places, shown) +
+	return []GroupHeadline{{"EXPIRED", "the offsets of " + words.Some(lists.WithoutRepeats(groups), shown) + " have expired or were deleted in " + words.Some(places, shown) +
 		". auto.offset.reset decides where a consumer starts"}}
 }
 

@@ -27,10 +27,12 @@ type LossRow struct {
 // LossRowOf joins the losses of a part.
 func LossRowOf(part verdict.Part) LossRow {
 	r := LossRow{Class: part.Class, Totals: part.Totals}
+	var joined rangeJoiner
 	for _, l := range part.Losses {
 		l.From = cmp.Or(l.UncountedFrom, l.From)
-		r.ranges = appendRange(r.ranges, rangeOf(&l))
+		joined.add(rangeOf(&l))
 	}
+	r.ranges = joined.ranges
 	r.FirstMs, r.LastMs = timeSpan(part.Losses)
 	r.WithAll, r.WithSome = splitHolders(part.Losses)
 	return r

@@ -3,6 +3,7 @@ package narrate
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"kafsck/incident/commitment"
@@ -44,27 +45,40 @@ func rangeOf(l *model.Loss) lostRange {
 // RangesOf returns the offset ranges of the losses that have one of the grades.
 func RangesOf(losses []model.Loss, grades ...commitment.Grade) lossRanges {
 	var s lossRanges
-	for i := range losses {
-		l := &losses[i]
+	lastProved := lastProvedFrom(losses)
+	var joined rangeJoiner
+	for l := range lists.Pointers(losses) {
 		if !slices.Contains(grades, l.Committed) {
 			continue
 		}
 		s.Losses++
-		if l.To == nil && slices.ContainsFunc(losses, func(o model.Loss) bool { return isLaterLoss(&o, l) }) {
+		if l.To == nil && l.From != nil && *l.From < lastProved {
 			continue // "and above" would include all that the log has between the two
 		}
-		s.ranges = appendRange(s.ranges, rangeOf(l))
+		joined.add(rangeOf(l))
 	}
+	s.ranges = joined.ranges
 	return s
 }
 
-// appendRange joins adjacent ranges. Overlapping ones are different records at the same offsets.
-func appendRange(ranges []lostRange, r lostRange) []lostRange {
-	if last := lists.LastOrNil(ranges); last != nil && r.from >= 0 && last.to == r.from {
+// rangeJoiner joins adjacent ranges, and leaves out repeated ones. Overlapping ones are different records at the same offsets.
+type rangeJoiner struct {
+	ranges []lostRange
+	closed map[lostRange]bool // all but the last, which can still grow
+}
+
+func (j *rangeJoiner) add(r lostRange) {
+	last := lists.LastOrNil(j.ranges)
+	switch {
+	case last == nil:
+		j.ranges = []lostRange{r}
+		j.closed = map[lostRange]bool{}
+	case r.from >= 0 && last.to == r.from:
 		last.to = r.to
-		return ranges
+	case r != *last && !j.closed[r]:
+		j.closed[*last] = true
+		j.ranges = append(j.ranges, r)
 	}
-	return lists.AppendNew(ranges, r)
 }
 
 // LostRanges returns the offset ranges that count as lost, with the offsets below them that could not be counted.
@@ -76,10 +90,15 @@ func LostRanges(losses []model.Loss) lossRanges {
 	return CountedRanges(losses)
 }
 
-// isLaterLoss reports whether l is a proved loss at higher offsets than another one.
-func isLaterLoss(l, other *model.Loss) bool {
-	isHigher := l.From != nil && other.From != nil && *l.From > *other.From
-	return isHigher && l.To != nil && l.Committed == commitment.Yes
+// lastProvedFrom returns the highest offset at which a proved loss with a known end begins.
+func lastProvedFrom(losses []model.Loss) int64 {
+	last := int64(math.MinInt64)
+	for l := range lists.Pointers(losses) {
+		if l.From != nil && l.To != nil && l.Committed == commitment.Yes {
+			last = max(last, *l.From)
+		}
+	}
+	return last
 }
 
 // Where prints the offset ranges, at most four of them.
