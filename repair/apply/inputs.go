@@ -149,8 +149,8 @@ func refuseLive(r *root) error {
 func (x *run) listed(r *root) error {
 	before := r.infos
 	r.infos, r.folders, r.others = map[string]fs.FileInfo{}, nil, map[string]bool{}
+	w := &walk{x, r, maxUnlisted, dependsOnAllPartitions(x.l.plan, r.index), map[string]fs.DirEntry{}}
 	if r.written {
-		w := &walk{x, r, maxUnlisted, dependsOnAllPartitions(x.l.plan, r.index)}
 		if err := w.folder(".", r.prefix()); err != nil {
 			return err
 		}
@@ -158,7 +158,7 @@ func (x *run) listed(r *root) error {
 	}
 	for _, name := range r.names {
 		in := r.inputs[name]
-		info, err := r.fsys.Lstat(r.inside(name))
+		info, err := w.lstat(name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return changed(r, name, "it is gone")
@@ -196,8 +196,17 @@ const maxUnlisted = 1000
 type walk struct {
 	*run
 	root     *root
-	unlisted int  // how many more folders without inputs are accepted
-	complete bool // even a patch must list every partition
+	unlisted int                    // how many more folders without inputs are accepted
+	complete bool                   // even a patch must list every partition
+	files    map[string]fs.DirEntry // the inputs that it has come across
+}
+
+// lstat describes an input. The listing of its folder has already asked the system for that.
+func (w *walk) lstat(name string) (fs.FileInfo, error) {
+	if e := w.files[name]; e != nil {
+		return e.Info()
+	}
+	return w.root.fsys.Lstat(w.root.inside(name))
 }
 
 // folder walks dir, whose name in the plan is name.
@@ -219,7 +228,9 @@ func (w *walk) folder(dir, name string) (err error) {
 		listed := w.l.anyAt(r, child)
 		isAtTopOfPatch := name == "." && w.l.plan.Patch != nil
 		switch {
-		case listed && !e.IsDir(), logdir.IsRepairFile(child):
+		case listed && !e.IsDir():
+			w.files[child] = e
+		case logdir.IsRepairFile(child):
 		case w.inPlace && !e.IsDir() && bundle.IsPrestartFile(child): // the ends of the logs are kept between the plan and its run
 		case !listed && isAtTopOfPatch && w.isBesidePatch(e):
 			r.others[child] = true
