@@ -144,12 +144,28 @@ func Open(c *logdir.Case, opt Options) *Incident {
 
 // Logs reads the matching partitions and finds their leaders, without comparing replicas.
 func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*model.Partition] {
+	return inc.forLogs(match).Partitions(ctx)
+}
+
+// NamedLogs is Logs for one name.
+type NamedLogs func(ctx context.Context, topic string, number int32) iter.Seq[*model.Partition]
+
+// LogsByName serves a caller that asks for the partitions one by one. It goes through all directories only once.
+func (inc *Incident) LogsByName() NamedLogs {
+	list := reader.Lister(inc.forLogs(func(string, int32) bool { return true }).inputs())
+	return func(ctx context.Context, topic string, number int32) iter.Seq[*model.Partition] {
+		sub := inc.forLogs(func(t string, n int32) bool { return t == topic && n == number })
+		return sub.judgeEach(ctx, list(topic, number))
+	}
+}
+
+func (inc *Incident) forLogs(match func(topic string, partition int32) bool) *Incident {
 	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt, slots: inc.slots, txns: inc.txns}
 	sub.opt.Compare, sub.opt.Files, sub.opt.Records, sub.opt.Tell = false, false, false, false
 	sub.opt.Match = func(topic string, partition int32) bool {
 		return (inc.opt.Match == nil || inc.opt.Match(topic, partition)) && match(topic, partition)
 	}
-	return sub.Partitions(ctx)
+	return sub
 }
 
 // ExpectStarts makes Partitions predict which records these starts remove. That requires comparing the copies.

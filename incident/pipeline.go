@@ -234,14 +234,20 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*model.Partition] 
 // each is judged exactly as in a run over all of them.
 func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bool) iter.Seq[*model.Partition] {
 	return func(yield func(*model.Partition) bool) {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
 		var groups []*reader.PartitionDirs
 		for i, g := range reader.List(inc.inputs()) {
 			if keep(i) {
 				groups = append(groups, g)
 			}
 		}
+		inc.judgeEach(ctx, groups)(yield)
+	}
+}
+
+func (inc *Incident) judgeEach(ctx context.Context, groups []*reader.PartitionDirs) iter.Seq[*model.Partition] {
+	return func(yield func(*model.Partition) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
 		needsCommits := inc.needsCommits(groups)
 		schedule := reader.NewSchedule(&inc.opt)
 		weight := func(i int) int { return schedule.Weight(groups[i]) }

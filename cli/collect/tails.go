@@ -5,6 +5,7 @@ import (
 	"math"
 	"path"
 
+	"kafsck/epoch"
 	"kafsck/format/bundle"
 	"kafsck/incident/model"
 	"kafsck/internal/spans"
@@ -89,11 +90,15 @@ func (j *job) addTransactions(s *replica.Supplement, state replica.State) error 
 
 // recordsNotIn returns the offsets of the requested records that the first bundle showed, and that were not found.
 func recordsNotIn(requests []Request, found keep.Holding) (list []replica.Span) {
+	lineages := map[*replica.Described]*epoch.Index{}
 	for _, r := range requests {
 		if !r.Cut || r.Detail != bundle.Records {
 			continue
 		}
-		for _, e := range r.First.Lineage {
+		if lineages[r.First] == nil {
+			lineages[r.First] = epoch.NewIndex(r.First.Lineage)
+		}
+		for _, e := range lineages[r.First].Around(r.From, r.To) {
 			if from, to := max(e.From, r.From), min(e.To, r.To); from < to {
 				list = append(list, found.Lacks(from, to, e.Epoch)...)
 			}

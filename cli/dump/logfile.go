@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/cli/input"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/records/search"
 	"kafsck/replica"
@@ -46,7 +47,9 @@ func (f *LogFile) BelongsTo(l *replica.Log) bool {
 		return kept.Partition == l.Partition && kept.State == l.State && kept.LogStartOffset == l.LogStartOffset
 	}
 	isFile := func(s *logdir.Segment) bool { return s.Log.Name == f.Content.Name }
-	return l.Partition.HostPath == f.Dir.HostPath && slices.ContainsFunc(l.Segments, isFile)
+	base := f.Content.BaseOffset
+	atSameOffset := lists.Between(l.Segments, base, base, func(s **logdir.Segment) int64 { return (*s).BaseOffset })
+	return l.Partition.HostPath == f.Dir.HostPath && slices.ContainsFunc(atSameOffset, isFile)
 }
 
 func (f *LogFile) isOfMetadata() bool { return f.Dir != nil && f.Dir == f.Dir.LogDir.Metadata }

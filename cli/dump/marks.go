@@ -21,6 +21,7 @@ import (
 type Marker struct {
 	inputs      *Inputs
 	incidents   map[*logdir.Case]*incident.Incident
+	logs        map[*logdir.Case]incident.NamedLogs
 	directories map[*logdir.Case]map[input.PartitionID][]*logdir.Partition
 	// judges tell hanging transactions from open ones. It is nil unless a condition can ask for that, because they read more.
 	judges map[*logdir.Case]*txns.TransactionJudge
@@ -49,6 +50,7 @@ type holder struct {
 // NewMarker returns a Marker for the files of in. where may be nil.
 func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 	m := &Marker{inputs: in, incidents: map[*logdir.Case]*incident.Incident{}, directories: map[*logdir.Case]map[input.PartitionID][]*logdir.Partition{}}
+	m.logs = map[*logdir.Case]incident.NamedLogs{}
 	if where.needsTransactions() || in.Options.Committed {
 		m.judges = map[*logdir.Case]*txns.TransactionJudge{}
 	}
@@ -263,8 +265,8 @@ func (m *Marker) partitionsIn(ctx context.Context, c *logdir.Case) []*model.Part
 	if m.incidents[c] == nil {
 		judges := m.judges != nil
 		m.incidents[c] = incident.Open(c, incident.Options{Quick: true, Transactions: judges, QuickIgnoresOpenTransactions: !judges, QuickSkipsCompacted: true})
+		m.logs[c] = m.incidents[c].LogsByName()
 	}
-	isCurrent := func(topic string, partition int32) bool { return topic == m.log.Topic && partition == m.log.Number }
-	m.partitions[c] = slices.Collect(m.incidents[c].Logs(ctx, isCurrent))
+	m.partitions[c] = slices.Collect(m.logs[c](ctx, m.log.Topic, m.log.Number))
 	return m.partitions[c]
 }

@@ -2,6 +2,7 @@ package reader
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
@@ -69,87 +70,130 @@ func (g *PartitionDirs) nameMayBeCut() bool {
 // of its name, and one with a shortened name joins the matching name of its id.
 func List(inc *model.Inputs) (out []*PartitionDirs) {
 	for _, cl := range inc.Clusters {
-		type key struct {
-			id     wire.UUID
-			topic  string
-			number int32
+		out = append(out, groupsOf(inc, cl, replicaDirs(cl), liveDirectories(cl))...)
+	}
+	return namedAndSorted(out)
+}
+
+// Lister returns a List for one name, for a caller that asks for the partitions one by one.
+func Lister(inc *model.Inputs) func(topic string, number int32) []*PartitionDirs {
+	type name struct {
+		cluster *model.Cluster
+		topic   string
+		number  int32
+	}
+	dirs := map[name][]model.ReplicaDir{}
+	live := map[*model.Cluster]map[string][]*logdir.Partition{}
+	for _, cl := range inc.Clusters {
+		live[cl] = liveDirectories(cl)
+		for m := range replicaDirs(cl) {
+			lists.AppendAt(dirs, name{cl, m.Dir.Topic, m.Dir.Partition}, m)
 		}
-		byKey := map[key]*PartitionDirs{}
-		live := liveDirectories(cl)
-		var nameless, cut []model.ReplicaDir
-		put := func(id wire.UUID, topic string, m model.ReplicaDir) {
-			k := key{id, topic, m.Dir.Partition}
-			g := byKey[k]
-			if g == nil {
-				g = &PartitionDirs{Cluster: cl, topic: topic, Number: m.Dir.Partition, id: id, liveDirs: live[topic]}
-				byKey[k] = g
-				out = append(out, g)
-			}
-			g.dirs = append(g.dirs, m)
+	}
+	return func(topic string, number int32) (out []*PartitionDirs) {
+		for _, cl := range inc.Clusters {
+			out = append(out, groupsOf(inc, cl, slices.Values(dirs[name{cl, topic, number}]), live[cl])...)
 		}
+		hasOtherName := func(g *PartitionDirs) bool { return g.topic != topic || g.Number != number } // see onDeadDisks
+		return namedAndSorted(slices.DeleteFunc(out, hasOtherName))
+	}
+}
+
+func replicaDirs(cl *model.Cluster) iter.Seq[model.ReplicaDir] {
+	return func(yield func(model.ReplicaDir) bool) {
 		for _, b := range slices.Concat(cl.Brokers, cl.Earlier) {
 			for _, ld := range b.Dirs {
 				for _, p := range ld.Partitions {
-					if !inc.Selects(p.Topic, p.Partition) {
-						continue
-					}
-					p = p.Listed()
-					switch m := (model.ReplicaDir{Broker: b, Dir: p}); {
-					case !p.HasTopicID:
-						nameless = append(nameless, m)
-					case p.TopicCut:
-						cut = append(cut, m)
-					default:
-						put(currentTopicID(cl, p), p.Topic, m)
+					if !yield(model.ReplicaDir{Broker: b, Dir: p}) {
+						return
 					}
 				}
-			}
-		}
-		for _, m := range cut {
-			dir := m.Dir
-			topic := dir.Topic
-			for k := range byKey {
-				if k.id == dir.TopicID && k.number == dir.Partition && strings.HasPrefix(k.topic, dir.Topic) {
-					topic = max(topic, k.topic) // pick the same one of several names in every run
-				}
-			}
-			put(dir.TopicID, topic, m)
-		}
-		idsOf := map[string][]wire.UUID{} // of each topic
-		for _, g := range byKey {
-			if !g.id.IsZero() {
-				idsOf[g.topic] = lists.AppendNew(idsOf[g.topic], g.id)
-			}
-		}
-		for _, m := range nameless {
-			if ids := idsOf[m.Dir.Topic]; len(ids) == 1 {
-				put(ids[0], m.Dir.Topic, m)
-			} else {
-				put(wire.UUID{}, m.Dir.Topic, m)
-			}
-		}
-		for _, g := range onDeadDisks(inc, cl) {
-			if k := (key{g.id, g.topic, g.Number}); byKey[k] == nil {
-				byKey[k] = g
-				out = append(out, g)
-			}
-		}
-		if inc.Options.Compare && !inc.Options.FilesOnly {
-			missing := missingReplicas(cl)
-			for _, g := range byKey {
-				g.missing = missing[(&logdir.Partition{Topic: g.topic, Partition: g.Number}).Name()]
-			}
-		}
-		for _, m := range formerReplicas(cl) {
-			id := m.Dir.TopicID
-			if ids := idsOf[m.Dir.Topic]; id.IsZero() && len(ids) == 1 {
-				id = ids[0]
-			}
-			if g := byKey[key{id, m.Dir.Topic, m.Dir.Partition}]; g != nil {
-				g.former = append(g.former, m)
 			}
 		}
 	}
+}
+
+// groupsOf groups the selected ones of some directories of a cluster. live is the result of liveDirectories.
+func groupsOf(inc *model.Inputs, cl *model.Cluster, dirs iter.Seq[model.ReplicaDir], live map[string][]*logdir.Partition) (out []*PartitionDirs) {
+	type key struct {
+		id     wire.UUID
+		topic  string
+		number int32
+	}
+	byKey := map[key]*PartitionDirs{}
+	var nameless, cut []model.ReplicaDir
+	put := func(id wire.UUID, topic string, m model.ReplicaDir) {
+		k := key{id, topic, m.Dir.Partition}
+		g := byKey[k]
+		if g == nil {
+			g = &PartitionDirs{Cluster: cl, topic: topic, Number: m.Dir.Partition, id: id, liveDirs: live[topic]}
+			byKey[k] = g
+			out = append(out, g)
+		}
+		g.dirs = append(g.dirs, m)
+	}
+	for m := range dirs {
+		if !inc.Selects(m.Dir.Topic, m.Dir.Partition) {
+			continue
+		}
+		m.Dir = m.Dir.Listed()
+		switch {
+		case !m.Dir.HasTopicID:
+			nameless = append(nameless, m)
+		case m.Dir.TopicCut:
+			cut = append(cut, m)
+		default:
+			put(currentTopicID(cl, m.Dir), m.Dir.Topic, m)
+		}
+	}
+	for _, m := range cut {
+		dir := m.Dir
+		topic := dir.Topic
+		for k := range byKey {
+			if k.id == dir.TopicID && k.number == dir.Partition && strings.HasPrefix(k.topic, dir.Topic) {
+				topic = max(topic, k.topic) // pick the same one of several names in every run
+			}
+		}
+		put(dir.TopicID, topic, m)
+	}
+	idsOf := map[string][]wire.UUID{} // of each topic
+	for _, g := range byKey {
+		if !g.id.IsZero() {
+			idsOf[g.topic] = lists.AppendNew(idsOf[g.topic], g.id)
+		}
+	}
+	for _, m := range nameless {
+		if ids := idsOf[m.Dir.Topic]; len(ids) == 1 {
+			put(ids[0], m.Dir.Topic, m)
+		} else {
+			put(wire.UUID{}, m.Dir.Topic, m)
+		}
+	}
+	for _, g := range onDeadDisks(inc, cl) {
+		if k := (key{g.id, g.topic, g.Number}); byKey[k] == nil {
+			byKey[k] = g
+			out = append(out, g)
+		}
+	}
+	if inc.Options.Compare && !inc.Options.FilesOnly {
+		missing := missingReplicas(cl)
+		for _, g := range byKey {
+			g.missing = missing[(&logdir.Partition{Topic: g.topic, Partition: g.Number}).Name()]
+		}
+	}
+	for _, m := range formerReplicas(cl) {
+		id := m.Dir.TopicID
+		if ids := idsOf[m.Dir.Topic]; id.IsZero() && len(ids) == 1 {
+			id = ids[0]
+		}
+		if g := byKey[key{id, m.Dir.Topic, m.Dir.Partition}]; g != nil {
+			g.former = append(g.former, m)
+		}
+	}
+	return out
+}
+
+func namedAndSorted(out []*PartitionDirs) []*PartitionDirs {
 	for _, g := range out {
 		g.name = (&logdir.Partition{Topic: g.topic, Partition: g.Number}).Name()
 	}

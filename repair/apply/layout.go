@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/internal/spans"
 	"kafsck/repair/plan"
@@ -23,6 +24,7 @@ type layout struct {
 	// postponed are the other actions of the plan.
 	postponed []*plan.Action
 	todoFor   map[at][]*plan.Action // by partition
+	todoIn    map[at][]*plan.Action // by directory
 	promises  map[at]*plan.Promise  // by directory
 	// cut holds the actions that promises depend on but that were removed from the plan.
 	cut map[string]bool
@@ -203,7 +205,7 @@ func newLayout(p *plan.Plan) (*layout, error) {
 	if !goodID(p.ID) {
 		return nil, nonsense("its id %q is not 16 hexadecimal digits", p.ID)
 	}
-	l := &layout{plan: p, overtaken: p.DropOvertaken(), todoFor: map[at][]*plan.Action{}, promises: map[at]*plan.Promise{}}
+	l := &layout{plan: p, overtaken: p.DropOvertaken(), todoFor: map[at][]*plan.Action{}, todoIn: map[at][]*plan.Action{}, promises: map[at]*plan.Promise{}}
 	if err := p.Validate(); err != nil {
 		return nil, refused("%v; nothing was written", err)
 	}
@@ -251,8 +253,8 @@ func goodID(id string) bool {
 func (l *layout) place() error {
 	for _, a := range l.todo {
 		l.used.Add(a)
-		partition := at{l.roots[a.Root], a.Partition}
-		l.todoFor[partition] = append(l.todoFor[partition], a)
+		lists.AppendAt(l.todoFor, at{l.roots[a.Root], a.Partition}, a)
+		lists.AppendAt(l.todoIn, at{l.roots[a.Root], a.Dir}, a)
 		for _, e := range a.Edits {
 			for _, p := range e.Pieces {
 				from := l.roots[p.Root]

@@ -103,10 +103,7 @@ func covers(merged []extent, from, to int64) bool {
 // loses returns the offsets that the actions on a partition directory declare as lost.
 func (l *layout) loses(r *root, dir string) []extent {
 	var out []extent
-	for _, a := range l.todo {
-		if l.roots[a.Root] != r || a.Dir != dir {
-			continue
-		}
+	for _, a := range l.todoIn[at{r, dir}] {
 		for _, s := range a.Loses {
 			out = append(out, extent{From: s.From, To: s.To})
 		}

@@ -33,7 +33,8 @@ func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, cau
 	if v.Gone.HoldsAll() && v.Gone.InternalOnly > 0 {
 		rows.Add("internal", "Kafka's own topics may have lost more, which no application has to send again")
 	}
-	rows.Add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers()), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers(), 5)))
+	readers := v.Restart.Readers()
+	rows.Add("read by", words.Prefixed(words.Plural(len(readers), "consumer group ", "consumer groups "), words.Some(readers, 5)))
 	rows.Add("plus", v.Gone.Apart())
 	if !v.Known.Any() && v.Closing == nil { // those may be of earlier incidents
 		for _, e := range lists.Head(v.OtherElections(), causes) {
