@@ -95,8 +95,7 @@ func openCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 	}
 	if opt.Compare {
 		c.Notes = append(c.Notes, input.RepairNotes(c, in)...)
-		input.AddMovedLogs(ctx, c, in.Selects)
-		input.AddLoweredWatermarks(c)
+		input.AddBackups(ctx, c, in.Selects)
 	}
 	logBytes := input.LogBytes(c, in.Selects)
 	if err := s.open(ctx, opt, logBytes/int64(max(s.shard.Count, 1))); err != nil {

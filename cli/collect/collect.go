@@ -167,12 +167,13 @@ func (x *collection) write() (*bundle.Index, error) {
 		e := entries[gone.dir]
 		e.Listings = append(e.Listings, x.saveRemoved(gone))
 	}
+	repairs := input.NewCrashRepairs()
 	for d, e := range entries {
 		e.Running = d.Live || d.changed.Load()
 		if !e.Running {
 			e.UnlockedSinceMs = d.UnlockedSinceMs()
 		}
-		if at := input.LastCrashRepair(d.LogDir); !at.IsZero() {
+		if at := repairs.Last(d.LogDir); !at.IsZero() {
 			e.RepairedMs = at.UnixMilli() + 1 // rounded up, so that no file of the repair seems to be later
 		}
 	}

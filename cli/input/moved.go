@@ -11,8 +11,15 @@ import (
 	"kafsck/replica/keptend"
 )
 
-// AddMovedLogs makes evidence of the logs that kafsck repair has moved aside. They are read like kept ends.
-func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string, partition int32) bool) {
+// AddBackups makes evidence of what only the backups of kafsck repair still show.
+func AddBackups(ctx context.Context, c *logdir.Case, selects func(topic string, partition int32) bool) {
+	backups := new(apply.Backups)
+	addMovedLogs(ctx, c, backups, selects)
+	addLoweredWatermarks(c, backups)
+}
+
+// addMovedLogs makes evidence of the logs that kafsck repair has moved aside. They are read like kept ends.
+func addMovedLogs(ctx context.Context, c *logdir.Case, backups *apply.Backups, selects func(topic string, partition int32) bool) {
 	last := func(moved *logdir.Partition) (bundle.LastBatch, int64, error) {
 		b, _, err := keptend.Segments(moved.Segments).Last(ctx)
 		if b == nil {
@@ -20,7 +27,6 @@ func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string
 		}
 		return b.LastBatch, b.Size, err
 	}
-	backups := apply.Backups{}
 	for _, d := range lists.Filter(c.LogDirs(), hasOwnBackups) {
 		logs, failures := backups.MovedLogs(d.HostPath)
 		c.Errors = append(c.Errors, failures...)
@@ -38,8 +44,9 @@ func AddMovedLogs(ctx context.Context, c *logdir.Case, selects func(topic string
 
 // AddLoweredWatermarks makes evidence of the high watermarks that kafsck repair has lowered. They are read like those that
 // kafsck prestart has kept.
-func AddLoweredWatermarks(c *logdir.Case) {
-	backups := apply.Backups{}
+func AddLoweredWatermarks(c *logdir.Case) { addLoweredWatermarks(c, new(apply.Backups)) }
+
+func addLoweredWatermarks(c *logdir.Case, backups *apply.Backups) {
 	for _, d := range lists.Filter(c.LogDirs(), hasOwnBackups) {
 		ends, failures := backups.LoweredWatermarks(d.HostPath)
 		c.Errors = append(c.Errors, failures...)

@@ -99,7 +99,7 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 		state = append(state, z.Files...)
 	}
 	var repaired time.Time
-	backups, seen := apply.Backups{}, map[string]time.Time{}
+	repairs := NewCrashRepairs()
 	for _, d := range c.LogDirs() {
 		if d.InUse() {
 			return false
@@ -107,34 +107,38 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 		if d.Metadata != nil {
 			state = slices.AppendSeq(state, d.Metadata.AllFiles())
 		}
-		if at := lastCrashRepair(d, backups, seen); at.After(repaired) {
+		if at := repairs.Last(d); at.After(repaired) {
 			repaired = at
 		}
 	}
 	return !repaired.IsZero() && !slices.ContainsFunc(state, func(f *logdir.File) bool { return f.ModTime.After(repaired) })
 }
 
-// LastCrashRepair returns when a log directory was last repaired after a crash, or the zero time.
-func LastCrashRepair(d *logdir.LogDir) time.Time {
-	return lastCrashRepair(d, apply.Backups{}, map[string]time.Time{})
+// CrashRepairs finds the repairs after a crash. It reads each report once, because all log directories may share a large one.
+type CrashRepairs struct {
+	backups apply.Backups
+	seen    map[string]time.Time // by the path of the report
 }
 
-// lastCrashRepair keeps the result for each report in seen, because all log directories may share one large report.
-func lastCrashRepair(d *logdir.LogDir, backups apply.Backups, seen map[string]time.Time) (last time.Time) {
+// NewCrashRepairs returns a CrashRepairs that has read nothing yet.
+func NewCrashRepairs() *CrashRepairs { return &CrashRepairs{seen: map[string]time.Time{}} }
+
+// Last returns when a log directory was last repaired after a crash, or the zero time.
+func (r *CrashRepairs) Last(d *logdir.LogDir) (last time.Time) {
 	if d.Collected != nil && d.Collected.LogDir.RepairedMs > 0 {
 		return time.UnixMilli(d.Collected.LogDir.RepairedMs)
 	}
 	if d.HostPath == "" || d.Archived() {
 		return last
 	}
-	for _, name := range slices.Concat(backups.Reports(d.HostPath), reportsAbove(d.HostPath)) {
-		at, known := seen[name]
+	for _, name := range slices.Concat(r.backups.Reports(d.HostPath), reportsAbove(d.HostPath)) {
+		at, known := r.seen[name]
 		if info, err := os.Lstat(name); !known && err == nil {
 			if done := readDone(name); done.Plan != nil && done.Plan.AfterCrash != nil {
 				at = info.ModTime()
 			}
 		}
-		if seen[name] = at; at.After(last) {
+		if r.seen[name] = at; at.After(last) {
 			last = at
 		}
 	}

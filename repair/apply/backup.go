@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"kafsck/internal/lists"
@@ -68,21 +69,50 @@ func backupOf(r *root, plan string) backup {
 }
 
 // backupsAround lists the backups beside and inside a log directory. Some may be those of a directory with a longer name.
-func backupsAround(logDir string) []backup { return Backups{}.around(logDir) }
+func backupsAround(logDir string) []backup { return new(Backups).around(logDir) }
 
-// Backups finds the backups of many log directories, and lists a folder only once, however many of them it has. It does
-// not see later changes.
-type Backups map[string][]os.DirEntry
-
-func (known Backups) candidatesIn(dir string) []os.DirEntry {
-	if _, isListed := known[dir]; !isListed {
-		entries, _ := os.ReadDir(dir) // no backup was made in a folder that this user cannot list
-		known[dir] = lists.Filter(entries, func(e os.DirEntry) bool { return strings.Contains(e.Name(), beforeID) })
-	}
-	return known[dir]
+// Backups finds the backups of many log directories. It lists each folder and reads each journal only once, so it does not
+// see later changes. The zero value is ready for use.
+type Backups struct {
+	candidates map[string][]os.DirEntry    // by folder
+	finished   map[string][]finishedBackup // by log directory
 }
 
-func (known Backups) around(logDir string) (list []backup) {
+// finishedBackup is the backup of a finished repair.
+type finishedBackup struct {
+	backup
+	journal func() (*journal, error)
+}
+
+func (known *Backups) candidatesIn(dir string) []os.DirEntry {
+	if _, isListed := known.candidates[dir]; !isListed {
+		if known.candidates == nil {
+			known.candidates = map[string][]os.DirEntry{}
+		}
+		entries, _ := os.ReadDir(dir) // no backup was made in a folder that this user cannot list
+		known.candidates[dir] = lists.Filter(entries, func(e os.DirEntry) bool { return strings.Contains(e.Name(), beforeID) })
+	}
+	return known.candidates[dir]
+}
+
+func (known *Backups) finishedAround(logDir string) []finishedBackup {
+	list, isKnown := known.finished[logDir]
+	if isKnown {
+		return list
+	}
+	for _, b := range known.around(filepath.Clean(logDir)) {
+		if s, _ := b.state(); s == stateDone {
+			list = append(list, finishedBackup{b, sync.OnceValues(func() (*journal, error) { return readJournal(b) })})
+		}
+	}
+	if known.finished == nil {
+		known.finished = map[string][]finishedBackup{}
+	}
+	known.finished[logDir] = list
+	return list
+}
+
+func (known *Backups) around(logDir string) (list []backup) {
 	for dir, prefix := range map[string]string{filepath.Dir(logDir): filepath.Base(logDir) + ".", logDir: flatPrefix} {
 		for _, e := range known.candidatesIn(dir) {
 			before, after, found := strings.Cut(e.Name(), beforeID)

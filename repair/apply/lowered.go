@@ -18,22 +18,19 @@ import (
 
 // LoweredWatermarks returns the logs from which finished repairs have removed the proof that they had been longer, although
 // no other replica was seen to have those records. Only the backups still show that loss. File is the path of the backup.
-func (known Backups) LoweredWatermarks(logDir string) (ends []*bundle.LogEnd, failures []logdir.PathError) {
-	for _, b := range known.around(filepath.Clean(logDir)) {
-		if s, _ := b.state(); s != stateDone {
-			continue
-		}
+func (known *Backups) LoweredWatermarks(logDir string) (ends []*bundle.LogEnd, failures []logdir.PathError) {
+	for _, b := range known.finishedAround(logDir) {
 		more, err := b.loweredWatermarks(filepath.Clean(logDir))
 		if err != nil {
-			failures = append(failures, logdir.PathError{Path: string(b), Err: fmt.Errorf("this backup may show a loss, and was not read: %w", err)})
+			failures = append(failures, logdir.PathError{Path: string(b.backup), Err: fmt.Errorf("this backup may show a loss, and was not read: %w", err)})
 		}
 		ends = append(ends, more...)
 	}
 	return ends, failures
 }
 
-func (b backup) loweredWatermarks(logDir string) (ends []*bundle.LogEnd, err error) {
-	j, err := readJournal(b)
+func (b finishedBackup) loweredWatermarks(logDir string) (ends []*bundle.LogEnd, err error) {
+	j, err := b.journal()
 	if err != nil || j.Partition || b.logDir() != logDir {
 		return nil, nil // MovedLogs reports that error
 	}
@@ -54,7 +51,7 @@ func (b backup) loweredWatermarks(logDir string) (ends []*bundle.LogEnd, err err
 			continue
 		}
 		if end := endAfter(done.Plan, a); end != nil {
-			end.File = string(b)
+			end.File = string(b.backup)
 			end.CheckpointUs = proofTime(j, a).UnixMicro()
 			ends = append(ends, end)
 		}

@@ -15,22 +15,19 @@ import (
 )
 
 // MovedLogs returns the logs that finished repairs have moved out of a log directory. A backup that cannot be read is an error.
-func (known Backups) MovedLogs(logDir string) (logs []logdir.MovedLog, failures []logdir.PathError) {
-	for _, b := range known.around(filepath.Clean(logDir)) {
-		if s, _ := b.state(); s != stateDone {
-			continue
-		}
+func (known *Backups) MovedLogs(logDir string) (logs []logdir.MovedLog, failures []logdir.PathError) {
+	for _, b := range known.finishedAround(logDir) {
 		more, err := b.movedLogs(filepath.Clean(logDir))
 		if err != nil {
-			failures = append(failures, logdir.PathError{Path: string(b), Err: fmt.Errorf("this backup may have a moved log, and was not read: %w", err)})
+			failures = append(failures, logdir.PathError{Path: string(b.backup), Err: fmt.Errorf("this backup may have a moved log, and was not read: %w", err)})
 		}
 		logs = append(logs, more...)
 	}
 	return logs, failures
 }
 
-func (b backup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
-	j, err := readJournal(b)
+func (b finishedBackup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
+	j, err := b.journal()
 	if err != nil || len(j.Removed) == 0 || j.Partition || b.logDir() != logDir {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ type Unfinished struct {
 
 // FindUnfinished returns the unfinished repairs of the inputs. Copies and bundles show them too.
 func FindUnfinished(c *logdir.Case) (list []Unfinished) {
-	backups := Backups{}
+	backups := new(Backups)
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
 			var found *Unfinished
@@ -47,9 +47,9 @@ func FindUnfinished(c *logdir.Case) (list []Unfinished) {
 }
 
 // unfinishedIn returns what the journals of a log directory show, or nil.
-func unfinishedIn(logDir string) *Unfinished { return Backups{}.unfinishedIn(logDir) }
+func unfinishedIn(logDir string) *Unfinished { return new(Backups).unfinishedIn(logDir) }
 
-func (known Backups) unfinishedIn(logDir string) *Unfinished {
+func (known *Backups) unfinishedIn(logDir string) *Unfinished {
 	for _, b := range known.around(logDir) {
 		marked := (&journal{Root: logDir, Plan: b.plan()}).isShut()
 		if s, _ := b.state(); !marked && s == stateDone {
@@ -112,11 +112,9 @@ func (u Unfinished) FinishWith(ctx context.Context, opt Options) (*Done, error) 
 }
 
 // Reports returns the paths of the repair.json files that finished repairs in place have left for a log directory.
-func (known Backups) Reports(logDir string) (paths []string) {
-	for _, b := range known.around(filepath.Clean(logDir)) {
-		if s, _ := b.state(); s == stateDone {
-			paths = append(paths, b.file(reportName))
-		}
+func (known *Backups) Reports(logDir string) (paths []string) {
+	for _, b := range known.finishedAround(logDir) {
+		paths = append(paths, b.file(reportName))
 	}
 	return paths
 }
