@@ -3,6 +3,8 @@ package logdir
 import (
 	"cmp"
 	"slices"
+
+	"kafsck/internal/lists"
 )
 
 func (k Kind) ofSegment() bool { return (&Segment{}).slot(k) != nil }
@@ -85,4 +87,9 @@ func groupSegments(files []*File) []*Segment {
 		return cmp.Or(cmp.Compare(a.BaseOffset, b.BaseOffset), cmp.Compare(a.Suffix, b.Suffix))
 	})
 	return segments
+}
+
+// SegmentsAt returns those of a directory's or a log's segments that have a base offset.
+func SegmentsAt(segments []*Segment, base int64) []*Segment {
+	return lists.Between(segments, base, base, func(s **Segment) int64 { return (*s).BaseOffset })
 }

@@ -188,10 +188,8 @@ func (w *dirPlanner) changesLogs() bool { return len(w.rebuilt) > 0 }
 
 // indexFiles returns the index files of the segment at base.
 func (w *dirPlanner) indexFiles(base int64) (out []*logdir.File) {
-	for _, seg := range w.dir.Segments {
-		if seg.BaseOffset == base {
-			out = append(out, current(seg.Index, seg.TimeIndex, seg.TxnIndex)...)
-		}
+	for _, seg := range logdir.SegmentsAt(w.dir.Segments, base) {
+		out = append(out, current(seg.Index, seg.TimeIndex, seg.TxnIndex)...)
 	}
 	return out
 }

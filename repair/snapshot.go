@@ -121,13 +121,10 @@ func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) (out
 }
 
 // logsBetween returns the files in logs that hold offsets in [from, to). logs must be sorted.
-func logsBetween(logs []string, from, to int64) (out []string) {
-	for i, name := range logs {
-		if offsetOf(name) < to && (i+1 == len(logs) || offsetOf(logs[i+1]) > from) {
-			out = append(out, name)
-		}
-	}
-	return out
+func logsBetween(logs []string, from, to int64) []string {
+	baseOf := func(name *string) int64 { return offsetOf(*name) }
+	first := max(len(lists.Through(logs, from, baseOf))-1, 0)
+	return append([]string(nil), lists.Through(logs[first:], to-1, baseOf)...)
 }
 
 func snapshotName(p *logdir.Partition, offset int64) string {

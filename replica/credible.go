@@ -1,6 +1,9 @@
 package replica
 
-import "kafsck/epoch"
+import (
+	"kafsck/epoch"
+	"kafsck/internal/lists"
+)
 
 // Credible returns leader-epoch-checkpoint as evidence: Corrected if intact batches contradict an entry, and otherwise the
 // file as it is stored.
@@ -47,18 +50,17 @@ func (l *Log) ShownEpochs(from, to int64) (epochs []int32) {
 	}
 	before := int32(-1)
 	after := int32(-1)
-	for _, r := range l.Lineage {
-		if r.From <= from {
-			before = r.Epoch
-		}
-		if r.To >= to && after < 0 {
-			after = r.Epoch
-		}
+	if r := lists.LastOrNil(lists.Through(l.Lineage, from, func(r *epoch.Range) int64 { return r.From })); r != nil {
+		before = r.Epoch
+	}
+	_, rest, _ := l.Epochs().Split(to - 1)
+	if r, found := lists.Find(rest, func(r epoch.Range) bool { return r.Epoch >= 0 }); found {
+		after = r.Epoch
 	}
 	if before >= 0 && before == after {
 		return []int32{before}
 	}
-	entries := epoch.Load(l.Credible())
+	entries := l.Epochs().listed()
 	first := entries.EpochFor(from)
 	last := entries.EpochFor(to - 1)
 	isBounded := last < entries.Latest() || last == after
@@ -66,10 +68,8 @@ func (l *Log) ShownEpochs(from, to int64) (epochs []int32) {
 	if !isBounded || !fitsBatches {
 		return nil
 	}
-	for _, e := range entries {
-		if first <= e.Epoch && e.Epoch <= last {
-			epochs = append(epochs, e.Epoch)
-		}
+	for _, e := range lists.Between(entries, first, last, func(e *epoch.Entry) int32 { return e.Epoch }) {
+		epochs = append(epochs, e.Epoch)
 	}
 	return epochs
 }

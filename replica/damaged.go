@@ -30,21 +30,27 @@ func (l *Log) DamagedOffsets() (list []Span) {
 // as ShownEpochs assigns them to it. A damaged batch is not absent, so no epoch begins later on its account.
 func (l *Log) LineageWithDamage() epoch.Lineage {
 	lineage := slices.Clone(l.Lineage)
-	entries := epoch.Load(l.Credible())
+	widened := map[int32]Span{}
 	for _, d := range l.DamagedOffsets() {
 		shown := l.ShownEpochs(d.From, d.To)
-		for r := range lists.Pointers(lineage) {
-			if !slices.Contains(shown, r.Epoch) {
-				continue
-			}
+		for _, e := range shown {
 			own := d
 			if len(shown) > 1 {
-				start, _ := lists.Find(entries, func(e epoch.Entry) bool { return e.Epoch == r.Epoch })
-				_, end := entries.EndOffsetFor(r.Epoch, d.To)
-				own = Span{From: max(d.From, start.StartOffset), To: min(d.To, end)}
+				entries := l.Epochs().listed()
+				start, _ := entries.StartOf(e)
+				_, end := entries.EndOffsetFor(e, d.To)
+				own = Span{From: max(d.From, start), To: min(d.To, end)}
 			}
-			r.From = min(r.From, own.From)
-			r.To = max(r.To, own.To)
+			if s, found := widened[e]; found {
+				own = Span{From: min(s.From, own.From), To: max(s.To, own.To)}
+			}
+			widened[e] = own
+		}
+	}
+	for r := range lists.Pointers(lineage) {
+		if s, found := widened[r.Epoch]; found {
+			r.From = min(r.From, s.From)
+			r.To = max(r.To, s.To)
 		}
 	}
 	return lineage

@@ -117,7 +117,7 @@ func (c *comparison) byStretches(a, b *Log) (err error) {
 // OtherEpochs returns the offsets that two logs hold under different leader epochs.
 func (l *Log) OtherEpochs(o *Log) (out []Span) {
 	for _, x := range l.Lineage {
-		for _, y := range o.Lineage {
+		for _, y := range o.Epochs().Around(x.From, x.To) {
 			if s := (Span{max(x.From, y.From), min(x.To, y.To)}); s.From < s.To && x.Epoch != y.Epoch && min(x.Epoch, y.Epoch) >= 0 {
 				out = spans.Append(out, s)
 			}

@@ -1,6 +1,11 @@
 package replica
 
-import "kafsck/epoch"
+import (
+	"slices"
+	"sync"
+
+	"kafsck/epoch"
+)
 
 // EpochIndex answers questions about the leader epochs of a log without a pass over all of them. A partition gains an
 // epoch with each election, so code that asks for each batch, loss or epoch has to ask here.
@@ -9,6 +14,10 @@ type EpochIndex struct {
 	// Known combines the batches with Credible, and AfterLoad with CredibleLoaded.
 	Known, AfterLoad epoch.Starts
 
+	// ListedStarts returns the offsets in Credible, in ascending order.
+	ListedStarts func() []int64
+
+	listed func() epoch.Cache // Credible without the entries that later ones contradict
 	loaded epoch.Cache
 	source epochSource
 }
@@ -43,7 +52,20 @@ func (l *Log) Epochs() *EpochIndex {
 	if l.Corrected != nil {
 		x.loaded = l.load(l.Corrected)
 	}
-	x.Known, x.AfterLoad = x.StartsWith(l.Credible()), x.StartsWith(x.loaded)
+	credible := l.Credible()
+	x.Known = x.StartsWith(credible)
+	x.AfterLoad = x.Known
+	if !slices.Equal(credible, x.loaded) {
+		x.AfterLoad = x.StartsWith(x.loaded)
+	}
+	x.listed = sync.OnceValue(func() epoch.Cache { return epoch.Load(credible) })
+	x.ListedStarts = sync.OnceValue(func() (starts []int64) {
+		for _, e := range credible {
+			starts = append(starts, e.StartOffset)
+		}
+		slices.Sort(starts)
+		return starts
+	})
 	l.epochIndex.Store(x)
 	return x
 }

@@ -54,6 +54,7 @@ func Advise(p *model.Partition) Advice {
 		}
 	}
 	var certain []model.BrokerRef
+	truncations := map[model.BrokerRef]*truncation{}
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		if !l.Counts() {
@@ -75,7 +76,10 @@ func Advise(p *model.Partition) Advice {
 				if model.EarlierCopy(p, c) != nil { // no start changes it
 					continue
 				}
-				may, will := truncates(p, c.Broker, l)
+				if truncations[c.Broker] == nil {
+					truncations[c.Broker] = truncationOf(p, c.Broker)
+				}
+				may, will := truncations[c.Broker].drops(l)
 				if may {
 					a.KeepStopped, a.Leaders, a.Guess = Union(a.KeepStopped, c.Broker), Union(a.Leaders, *p.Ruling.Leader), p.Ruling.Guess
 				}
@@ -110,34 +114,54 @@ func (a *Advice) save(files ...model.CopyRef) {
 	}
 }
 
-// truncates reports two things about broker b starting as a follower: whether it may drop records
-// of l, and whether it is certain to.
-func truncates(p *model.Partition, b model.BrokerRef, l *model.Loss) (may, will bool) {
-	if p.Ruling.Leader == nil || l.To == nil || b == *p.Ruling.Leader {
-		return false, false
+// truncation says where a broker's log can end once it has started as a follower.
+type truncation struct {
+	// to is the lowest end with the files as they are, and repairedTo with the right epoch files. A wrong epoch file can
+	// hide the divergence from Kafka, but only until it is repaired.
+	to, repairedTo int64
+	isKnown        bool // the way in which the cluster truncates is known
+}
+
+func truncationOf(p *model.Partition, b model.BrokerRef) *truncation {
+	none := &truncation{to: math.MaxInt64, repairedTo: math.MaxInt64}
+	if p.Ruling.Leader == nil || b == *p.Ruling.Leader {
+		return none
 	}
 	leader, follower := liveCopy(p, *p.Ruling.Leader), liveCopy(p, b)
 	if leader == nil || follower == nil {
-		return false, false
+		return none
 	}
 	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
 	lead, follow := leader.BrokerState(release), follower.BrokerState(release)
-	drops := func(era broker.Era) bool {
-		next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
-		t := broker.Truncate(era, broker.BecomeLeader(lead, next), follow)
-		return t.Rebuild || t.To < *l.To
-	}
+	result := &truncation{isKnown: p.Cluster.TruncatesOnFetch()}
 	eras := []broker.Era{release.Era()}
-	known := p.Cluster.TruncatesOnFetch()
-	if !known {
+	if !result.isKnown {
 		eras = []broker.Era{broker.KIP101, broker.KIP279, broker.FetchEra}
 	}
-	if slices.ContainsFunc(eras, drops) {
-		return true, known
+	lowestEnd := func() int64 {
+		end := int64(math.MaxInt64)
+		next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
+		for _, era := range eras {
+			t := broker.Truncate(era, broker.BecomeLeader(lead, next), follow)
+			if t.Rebuild {
+				return math.MinInt64
+			}
+			end = min(end, t.To)
+		}
+		return end
 	}
-	// A wrong epoch file can hide the divergence from Kafka, but only until it is repaired.
+	result.to = lowestEnd()
 	lead.Epochs, follow.Epochs = leader.Log.Lineage.Rebuild(), follower.Log.Lineage.Rebuild()
-	return slices.ContainsFunc(eras, drops), false
+	result.repairedTo = lowestEnd()
+	return result
+}
+
+// drops reports whether the broker may drop records of l, and whether it is certain to.
+func (t *truncation) drops(l *model.Loss) (may, will bool) {
+	if l.To == nil {
+		return false, false
+	}
+	return min(t.to, t.repairedTo) < *l.To, t.isKnown && t.to < *l.To
 }
 
 func liveCopy(p *model.Partition, b model.BrokerRef) *model.Copy {

@@ -11,6 +11,7 @@ import (
 // findTakeovers finds the unclean elections of a partition, and the brokers whose absence led to each: the replicas that
 // were offline at that time, and the elected broker, which fell behind while it was offline.
 func findTakeovers(p *model.Partition, f *model.Facts) {
+	timelines := map[int32]*timeline{}
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		if !c.Unclean || c.FromSnapshot || p.Cluster.State == nil {
@@ -19,7 +20,10 @@ func findTakeovers(p *model.Partition, f *model.Facts) {
 		x := model.Takeover{Leader: c.Leader, TimeMs: c.TimeMs}
 		for _, id := range c.Replicas {
 			if b := p.Cluster.State.Brokers[id]; b != nil {
-				since, offline := lastDowntime(b.Events, c.TimeMs)
+				if timelines[id] == nil {
+					timelines[id] = &timeline{events: b.Events}
+				}
+				since, offline := timelines[id].lastDowntime(c.TimeMs)
 				if since > 0 && (offline || id == c.Leader) {
 					x.Down = append(x.Down, model.Downtime{Broker: id, TimeMs: since})
 				}
@@ -29,20 +33,30 @@ func findTakeovers(p *model.Partition, f *model.Facts) {
 	}
 }
 
+// timeline goes through the events of a broker, and continues from where the previous question has left it.
+type timeline struct {
+	events   []kraft.BrokerEvent
+	passed   int   // how many events have been passed
+	latestMs int64 // the latest time among those
+	isOnline bool  // a broker is fenced when it first registers
+	sinceMs  int64
+}
+
 // lastDowntime returns when a broker last went offline up to untilMs (0 if it never did), and whether it was still
 // offline at untilMs.
-func lastDowntime(events []kraft.BrokerEvent, untilMs int64) (sinceMs int64, offline bool) {
-	offline = true // a broker is fenced when it first registers
-	for _, x := range events {
-		if x.TimeMs > untilMs {
-			break
-		}
-		if IsOffline(x) && !offline {
-			sinceMs = x.TimeMs
-		}
-		offline = IsOffline(x)
+func (t *timeline) lastDowntime(untilMs int64) (sinceMs int64, offline bool) {
+	if untilMs < t.latestMs { // another controller's clock is behind
+		*t = timeline{events: t.events}
 	}
-	return sinceMs, offline
+	for ; t.passed < len(t.events) && t.events[t.passed].TimeMs <= untilMs; t.passed++ {
+		x := t.events[t.passed]
+		if IsOffline(x) && t.isOnline {
+			t.sinceMs = x.TimeMs
+		}
+		t.isOnline = !IsOffline(x)
+		t.latestMs = max(t.latestMs, x.TimeMs)
+	}
+	return t.sinceMs, !t.isOnline
 }
 
 // IsOffline reports whether a broker serves no partition after an event.

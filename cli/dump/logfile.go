@@ -47,9 +47,7 @@ func (f *LogFile) BelongsTo(l *replica.Log) bool {
 		return kept.Partition == l.Partition && kept.State == l.State && kept.LogStartOffset == l.LogStartOffset
 	}
 	isFile := func(s *logdir.Segment) bool { return s.Log.Name == f.Content.Name }
-	base := f.Content.BaseOffset
-	atSameOffset := lists.Between(l.Segments, base, base, func(s **logdir.Segment) int64 { return (*s).BaseOffset })
-	return l.Partition.HostPath == f.Dir.HostPath && slices.ContainsFunc(atSameOffset, isFile)
+	return l.Partition.HostPath == f.Dir.HostPath && slices.ContainsFunc(logdir.SegmentsAt(l.Segments, f.Content.BaseOffset), isFile)
 }
 
 func (f *LogFile) isOfMetadata() bool { return f.Dir != nil && f.Dir == f.Dir.LogDir.Metadata }

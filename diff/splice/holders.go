@@ -188,8 +188,11 @@ func (h *history) nextChange(from, to int64, conflicts []replica.Span) int64 {
 			cut(s.To)
 		}
 	}
-	for _, e := range h.listed {
-		cut(e.StartOffset)
+	if len(h.listed) > 0 {
+		starts := h.log.Epochs().ListedStarts()
+		if next, _ := slices.BinarySearch(starts, from+1); next < len(starts) {
+			cut(starts[next])
+		}
 	}
 	return to
 }

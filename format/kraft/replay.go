@@ -27,6 +27,8 @@ type replayer struct {
 	*Log
 	byName map[string]wire.UUID // topics that exist
 	states map[PartitionID]*partitionState
+	// topicKeys has the settings that each topic name has ever had.
+	topicKeys map[string][]configKey
 	// Each list and each set of lists once: most changes repeat an earlier one.
 	lists   map[string][]int32
 	members map[string]*Members
@@ -69,10 +71,11 @@ func newReplayer(log *Log) *replayer {
 	log.Newer = map[uint32]int{}
 	log.configs = map[configKey][]int{}
 	return &replayer{
-		Log:    log,
-		byName: map[string]wire.UUID{},
-		states: map[PartitionID]*partitionState{},
-		lists:  map[string][]int32{},
+		Log:       log,
+		byName:    map[string]wire.UUID{},
+		states:    map[PartitionID]*partitionState{},
+		topicKeys: map[string][]configKey{},
+		lists:     map[string][]int32{},
 
 		members: map[string]*Members{},
 	}
@@ -246,8 +249,8 @@ func (p *replayer) removeTopic(at origin, id wire.UUID) error {
 
 func (p *replayer) dropConfigs(at origin, topic string) {
 	var set []configKey
-	for k, changes := range p.configs {
-		if k.resourceType == ResourceTopic && k.resourceName == topic && p.Configs[changes[len(changes)-1]].Value != nil {
+	for _, k := range p.topicKeys[topic] {
+		if p.Configs[lists.Last(p.configs[k])].Value != nil {
 			set = append(set, k)
 		}
 	}
@@ -259,6 +262,9 @@ func (p *replayer) dropConfigs(at origin, topic string) {
 
 func (p *replayer) config(at origin, k configKey, value *string) {
 	l := p.Log
+	if k.resourceType == ResourceTopic && l.configs[k] == nil {
+		lists.AppendAt(p.topicKeys, k.resourceName, k)
+	}
 	lists.AppendAt(l.configs, k, len(l.Configs))
 	l.Configs = append(l.Configs, ConfigChange{
 		Offset: at.offset, TimeMs: at.timeMs, FromSnapshot: at.fromSnapshot,

@@ -3,6 +3,8 @@ package commitment
 import (
 	"fmt"
 	"slices"
+
+	"kafsck/internal/lists"
 )
 
 // GroupCommit is the highest offset that a consumer group committed in one leader epoch.
@@ -48,7 +50,7 @@ func (g *GroupCommit) words(verb string) string {
 type GroupCommits struct {
 	// Highest holds, by epoch, the highest commit.
 	Highest map[int32]GroupCommit
-	// Epochs are the leader epochs in the batches of each copy, by its index.
+	// Epochs has, by the index of a copy, those keys of Highest that its batches have, in ascending order.
 	Epochs map[int][]int32
 }
 
@@ -62,18 +64,22 @@ func (w *GroupCommits) Cuts(from, to int64) (out []int64) {
 
 // Testify implements Witness.
 func (w *GroupCommits) Testify(p *Piece) (Evidence, bool) {
-	best := GroupCommit{Epoch: -1}
-	for e, g := range w.Highest {
-		if p.To > g.Offset || e < p.Epoch || p.Epoch < 0 {
-			continue
-		}
-		oneLine := e == p.Epoch || slices.ContainsFunc(p.Copies, func(c int) bool { return slices.Contains(w.Epochs[c], e) })
-		if oneLine && (best.Epoch < 0 || e < best.Epoch) {
-			best = g
+	proves := func(e int32) bool {
+		g, found := w.Highest[e]
+		return found && p.To <= g.Offset
+	}
+	var proving []int32
+	if proves(p.Epoch) {
+		proving = append(proving, p.Epoch)
+	}
+	for _, c := range p.Copies {
+		if e, found := lists.Find(lists.From(w.Epochs[c], p.Epoch, func(e *int32) int32 { return *e }), proves); found {
+			proving = append(proving, e)
 		}
 	}
-	if best.Epoch < 0 {
+	if p.Epoch < 0 || len(proving) == 0 {
 		return Evidence{}, false
 	}
+	best := w.Highest[slices.Min(proving)]
 	return Evidence{Kind: GroupCommitKind, Says: Yes, Claim: best.Claim(), Source: best.Source}, true
 }

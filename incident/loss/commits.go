@@ -158,9 +158,11 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 	}
 	for _, h := range holders {
 		for _, r := range h.Log.Lineage {
-			w.Epochs[h.Index] = append(w.Epochs[h.Index], r.Epoch)
+			if _, hasCommit := w.Highest[r.Epoch]; hasCommit {
+				lists.AppendAt(w.Epochs, h.Index, r.Epoch)
+			}
 		}
-		w.Epochs[h.Index] = lists.WithoutRepeats(w.Epochs[h.Index])
+		w.Epochs[h.Index] = lists.Distinct(w.Epochs[h.Index])
 	}
 	return w
 }

@@ -78,13 +78,19 @@ func commitEarlier(p *model.Partition, list []model.Loss) {
 			continue // nothing shows which history it belongs to
 		}
 		for _, e := range epochs {
-			if later := nearest[e]; l.Committed == commitment.Unknown && precedes(p, l, later) {
+			if l.Committed != commitment.Unknown {
+				break
+			}
+			if later := nearest[e]; precedes(p, l, later) {
 				prove(l, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: commitment.Yes, Source: sourceOf(later),
 					Claim: fmt.Sprintf("offset %d of the same log is committed, so all earlier records are committed too", *later.From)})
 			}
 		}
 		if l.Committed == commitment.Yes {
-			nearest[l.Epochs[0]], epochs = l, lists.AppendNew(epochs, l.Epochs[0])
+			if nearest[l.Epochs[0]] == nil {
+				epochs = append(epochs, l.Epochs[0])
+			}
+			nearest[l.Epochs[0]] = l
 		}
 	}
 }

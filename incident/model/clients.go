@@ -40,35 +40,41 @@ func StallOf(opt *Options, p *Partition) *Stall {
 // took records until it noticed, and has truncated them since, which leaves no trace in the logs.
 func HasFailedOver(opt *Options, p *Partition) bool {
 	const dayMs = 24 * 3600_000
+	const electionMs = 5000 // how soon after the fencing the election follows
 	if p.Metadata.Part == nil {
 		return false
 	}
 	state := p.Cluster.State
 	since := max(state.EndTimeMs-dayMs, opt.Known.PastUntilMs())
 	var inSync []int32
+	cutOffs := map[int32][]int64{}
 	for _, c := range slices.Backward(p.Changes) {
 		if c.TimeMs <= since || c.Unclean {
 			break
 		}
 		isHandover := c.LeaderWritten && c.Leader >= 0 && c.Leader != c.PrevLeader
 		hasRejoined := !slices.Contains(c.ISR, c.PrevLeader) && slices.Contains(inSync, c.PrevLeader)
-		if isHandover && hasRejoined && wasCutOffAt(state.Brokers[c.PrevLeader], c.TimeMs) {
-			return true
+		if isHandover && hasRejoined {
+			if cutOffs[c.PrevLeader] == nil {
+				cutOffs[c.PrevLeader] = cutOffTimes(state.Brokers[c.PrevLeader])
+			}
+			if len(lists.Between(cutOffs[c.PrevLeader], c.TimeMs-electionMs+1, c.TimeMs, func(ms *int64) int64 { return *ms })) > 0 {
+				return true
+			}
 		}
 		inSync = lists.AppendNew(inSync, c.ISR...)
 	}
 	return false
 }
 
-// wasCutOffAt reports whether a broker had just been fenced, although its process ran on and came back.
-func wasCutOffAt(b *kraft.Broker, ms int64) bool {
-	const electionMs = 5000
+// cutOffTimes returns when a broker was fenced although its process ran on and came back, in ascending order.
+func cutOffTimes(b *kraft.Broker) []int64 {
+	times := []int64{}
 	for i := 1; b != nil && i < len(b.Events); i++ {
-		fenced := b.Events[i-1]
-		isThen := fenced.TimeMs <= ms && ms < fenced.TimeMs+electionMs
-		if isThen && fenced.Kind == kraft.Fenced && b.Events[i].Kind == kraft.Unfenced {
-			return true
+		if b.Events[i-1].Kind == kraft.Fenced && b.Events[i].Kind == kraft.Unfenced {
+			times = append(times, b.Events[i-1].TimeMs)
 		}
 	}
-	return false
+	slices.Sort(times)
+	return times
 }

@@ -230,10 +230,10 @@ func (p *Partition) Pending(l *Loss) bool {
 	if !leader.Readable() {
 		return false
 	}
-	swap := slices.ContainsFunc(leader.Log.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
-	return swap && slices.ContainsFunc(l.Copies, func(c CopyRef) bool {
+	isSetAside := slices.ContainsFunc(l.Copies, func(c CopyRef) bool {
 		return c.Broker == leader.Broker && (c.State == replica.Replaced || c.State == replica.Deleted)
 	})
+	return isSetAside && slices.ContainsFunc(leader.Log.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
 }
 
 // AbsentHolders returns the brokers that may still hold the records that an election discarded, but are not among

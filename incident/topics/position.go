@@ -321,7 +321,7 @@ func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 // the exact offset, at is the lowest possible one.
 func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int64, exact, ok bool) {
 	lineage := l.Log.Lineage
-	if e <= 0 || lineage.Has(e) {
+	if e <= 0 || l.Log.Epochs().Has(e) {
 		return 0, false, false
 	}
 	for other := range p.ReadableCopies {
@@ -331,12 +331,12 @@ func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int
 			}
 		}
 	}
-	run, found := lists.Find(lineage, func(r epoch.Range) bool { return r.From < c.Reach() && c.Reach() <= r.To })
+	run, found := lists.Find(l.Log.Epochs().Around(c.Reach()-1, c.Reach()), func(r epoch.Range) bool { return r.From < c.Reach() && c.Reach() <= r.To })
 	if !found || run.Epoch < 0 || run.Epoch > e {
 		return 0, false, false
 	}
 	// The epoch of a share group, or one known by its time, may just be one in which nothing was written.
-	left := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && run.Epoch < x.LeaderEpoch && x.LeaderEpoch <= e })
+	left := slices.ContainsFunc(kraft.ChangesBetween(p.Changes, run.Epoch, e), func(x kraft.Change) bool { return x.Unclean && run.Epoch < x.LeaderEpoch })
 	unrecorded := c.Checked() && c.Offset < run.To && e < l.Log.LatestEpoch() && (len(p.Changes) == 0 || p.Changes[0].LeaderEpoch > e)
 	return max(run.From, l.Log.LogStartOffset), false, left && model.UncleanAfter(p, e) || unrecorded
 }

@@ -212,20 +212,36 @@ func (l *tracedLog) dateCuts(ctx context.Context) error {
 		}
 		return nil
 	}
+	defer l.spreadDates()
 	for x, err := range l.kept.TransactionsSince(ctx, from-1) {
 		if err != nil {
 			return err
 		}
-		for c := range lists.Pointers(l.cuts) {
-			if x.EndsWithin(c.offset) {
-				c.beforeMs = max(c.beforeMs, x.MarkerMs)
-			} else if x.Marker >= 0 {
-				c.afterMs = min(c.afterMs, x.MarkerMs)
-			}
+		if x.Marker < 0 {
+			continue
+		}
+		next := len(lists.Through(l.cuts, x.Marker, offsetOfCut))
+		if next < len(l.cuts) {
+			l.cuts[next].beforeMs = max(l.cuts[next].beforeMs, x.MarkerMs)
+		}
+		if next > 0 {
+			l.cuts[next-1].afterMs = min(l.cuts[next-1].afterMs, x.MarkerMs)
 		}
 	}
 	return nil
 }
+
+// spreadDates gives each cut the markers beyond its neighbours too.
+func (l *tracedLog) spreadDates() {
+	for i := 1; i < len(l.cuts); i++ {
+		l.cuts[i].beforeMs = max(l.cuts[i].beforeMs, l.cuts[i-1].beforeMs)
+	}
+	for i := len(l.cuts) - 2; i >= 0; i-- {
+		l.cuts[i].afterMs = min(l.cuts[i].afterMs, l.cuts[i+1].afterMs)
+	}
+}
+
+func offsetOfCut(c *cut) int64 { return c.offset }
 
 // listedSinceMs returns a time after which the log's bundles list every marker, or 0 if they omit none.
 func (l *tracedLog) listedSinceMs(ctx context.Context) int64 {
@@ -386,10 +402,10 @@ func lastEpochFrom(l *replica.Log, x *transactions.Transaction) int64 {
 // the records on either side belong to different transactions, although one later marker decides the outcome of all.
 func (l *tracedLog) splitAtCuts(x *transactions.Transaction) (list []*part, err error) {
 	rest, counted := l.partOf(l.kept, x), int64(0)
-	for _, c := range l.cuts {
+	for _, c := range lists.From(l.cuts, x.First+1, offsetOfCut) {
 		offset := c.offset
 		if !x.Across(offset) {
-			continue
+			break
 		}
 		head, records := *rest, x.Records
 		head.markerMs, head.committed, head.cutShort = -1, false, true

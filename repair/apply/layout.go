@@ -22,10 +22,11 @@ type layout struct {
 	todo []*plan.Action
 	left []NotDone
 	// postponed are the other actions of the plan.
-	postponed []*plan.Action
-	todoFor   map[at][]*plan.Action // by partition
-	todoIn    map[at][]*plan.Action // by directory
-	promises  map[at]*plan.Promise  // by directory
+	postponed  []*plan.Action
+	todoFor    map[at][]*plan.Action  // by partition
+	todoIn     map[at][]*plan.Action  // by directory
+	unrepaired map[string][]plan.Left // Plan.Left, by partition
+	promises   map[at]*plan.Promise   // by directory
 	// cut holds the actions that promises depend on but that were removed from the plan.
 	cut map[string]bool
 	// overtaken lists the actions inside directories that other actions remove.
@@ -214,6 +215,10 @@ func newLayout(p *plan.Plan) (*layout, error) {
 	}
 	if err := l.checkInseparable(); err != nil {
 		return nil, err
+	}
+	l.unrepaired = map[string][]plan.Left{}
+	for _, left := range p.Left {
+		lists.AppendAt(l.unrepaired, left.Partition, left)
 	}
 	for i := range p.Roots {
 		l.roots = append(l.roots, &root{Root: p.Roots[i], index: i, inputs: map[string]*plan.PlanInput{}, removed: map[string]bool{}, newest: map[string]fs.FileInfo{}})

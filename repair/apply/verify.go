@@ -69,9 +69,9 @@ func (l *layout) isLeft(id string) bool {
 // leavesWithoutTopicID reports whether the plan says that it cannot give the partition its partition.metadata. A broker
 // may then refuse the directory, whatever else was repaired in it.
 func (x *run) leavesWithoutTopicID(p *plan.Promise) bool {
-	return slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
+	return slices.ContainsFunc(x.l.unrepaired[p.Partition], func(l plan.Left) bool {
 		code := finding.Code(l.Code)
-		here := l.Partition == p.Partition && l.Root != nil && *l.Root == p.Root
+		here := l.Root != nil && *l.Root == p.Root
 		return here && (code == finding.PartitionMetadataMissing || code == finding.PartitionMetadataMalformed)
 	})
 }

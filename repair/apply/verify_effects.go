@@ -128,8 +128,8 @@ func (x *run) repairs(r *root, p *logdir.Partition, matches func(code string) bo
 // trustedEpochStart is firstEpochStart, or 0 if the plan has found that file damaged.
 func (x *run) trustedEpochStart(r *root, p *logdir.Partition) int64 {
 	isOfFile := func(code string) bool { return check.Has(finding.Code(code), check.EpochFile) }
-	isLeft := slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
-		return l.Partition == p.Name() && (isOfFile(l.Code) || l.Code == plan.SkippedLog)
+	isLeft := slices.ContainsFunc(x.l.unrepaired[p.Name()], func(l plan.Left) bool {
+		return isOfFile(l.Code) || l.Code == plan.SkippedLog
 	})
 	if x.repairs(r, p, isOfFile) || isLeft {
 		return 0

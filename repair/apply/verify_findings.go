@@ -129,8 +129,8 @@ func (x *run) mended(r *root, partition string) map[string]string {
 			clear(codes)
 		}
 	}
-	for _, left := range x.l.plan.Left {
-		if (left.Root == nil || *left.Root == r.index) && left.Partition == partition {
+	for _, left := range x.l.unrepaired[partition] {
+		if left.Root == nil || *left.Root == r.index {
 			delete(codes, left.Code)
 		}
 	}

@@ -53,7 +53,7 @@ func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Find
 // lost.
 func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	isLeft := func(code finding.Code) bool {
-		return slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool { return l.Code == string(code) && l.Partition == f.At.Partition })
+		return slices.ContainsFunc(x.l.unrepaired[f.At.Partition], func(l plan.Left) bool { return l.Code == string(code) })
 	}
 	// Without the indexes of a removed segment, the high watermark alone shows the same loss.
 	if isLeft(f.Code) || (f.Code == finding.ReplicaFarBehindOwnHW && isLeft(finding.ActiveSegmentRemoved)) {
@@ -90,8 +90,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 // ofGap reports whether a finding may be caused by offsets that the plan leaves missing. They may include a transaction
 // marker that snapshots and transaction indexes still refer to.
 func (x *run) ofGap(r *root, f *finding.Finding) bool {
-	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
-		isOfSameLog := l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
+	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.unrepaired[f.At.Partition], func(l plan.Left) bool {
+		isOfSameLog := l.Root != nil && *l.Root == r.index
 		return isOfSameLog && check.Has(finding.Code(l.Code), check.Gap)
 	})
 }

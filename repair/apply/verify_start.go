@@ -243,8 +243,8 @@ func (x *run) mayNotLoad(p *plan.Promise) bool {
 // rewritesEpochsDespiteFault reports whether a plan writes the leader-epoch-checkpoint of an unchanged log, and lists
 // another fault of it as not repaired. The new file is right even if that fault stops Kafka.
 func (x *run) rewritesEpochsDespiteFault(p *plan.Promise) bool {
-	hasFault := slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
-		return l.Partition == p.Partition && l.Root != nil && *l.Root == p.Root
+	hasFault := slices.ContainsFunc(x.l.unrepaired[p.Partition], func(l plan.Left) bool {
+		return l.Root != nil && *l.Root == p.Root
 	})
 	if !hasFault {
 		return false

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"kafsck/internal/budget"
-	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/anomaly"
@@ -88,7 +87,7 @@ func (q *snapshotQueue) checkRest(w *Watcher) error {
 // startsSegment reports whether a segment starts at an offset. Kafka takes snapshots there and at the log
 // end. A snapshot at any other offset is a leftover, and the batches that it describes may be gone.
 func startsSegment(l *watch.Log, offset int64) bool {
-	return len(lists.Between(l.Segments, offset, offset, func(s **logdir.Segment) int64 { return (*s).BaseOffset })) > 0
+	return len(logdir.SegmentsAt(l.Segments, offset)) > 0
 }
 
 // checkSnapshot decodes a snapshot. If compare is true, the current state must be the one at the snapshot's
