@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from measure import Run, build_generator, spawn
+from powercut import cut_power
 
 MAX_GROWTH = 15
 CPU_FLOOR = 0.05  # seconds: a shorter run is mostly the start of the program
@@ -103,35 +104,12 @@ class Result(NamedTuple):
                 f"| {self.small.rss:.0f}, {self.large.rss:.0f} | {self.large.rss / self.small.rss:.1f} |")
 
 
-def cut_power(broker: Path, batches: int) -> None:
-    """Tear the end of each data partition, and leave the other files as a crash does."""
-    (broker / ".kafka_cleanshutdown").unlink()
-    points, marks = [], []
-    for line in (broker / "replication-offset-checkpoint").read_text().splitlines()[2:]:
-        topic, number, end = line.split()
-        log = max((broker / f"{topic}-{number}").glob("*.log"))
-        log.with_name(f"{int(end):020d}.snapshot").unlink()
-        if batches and not topic.startswith("__"):
-            data = log.read_bytes()
-            starts = [0]
-            while starts[-1] < len(data):
-                starts.append(starts[-1] + 12 + struct.unpack_from(">i", data, starts[-1] + 8)[0])
-            end = struct.unpack_from(">q", data, starts[-1 - batches])[0]
-            os.truncate(log, starts[-1 - batches] + 100)
-        for suffix in ".index", ".timeindex":
-            os.truncate(log.with_suffix(suffix), 0)
-        points.append(f"{topic} {number} {int(log.stem)}\n")
-        marks.append(f"{topic} {number} {end}\n")
-    for name, lines in ("recovery-point", points), ("replication", marks):
-        (broker / f"{name}-offset-checkpoint").write_text(f"0\n{len(lines)}\n" + "".join(lines))
-
-
 def generate(generator: Path, row: Row, size: int, folder: Path) -> None:
     folder.mkdir()
     subprocess.run([generator, "-shape", *row.shape.format(n=size).split(), "-out", folder / "copies"], check=True)
     if row.features is AFTER_POWER_CUT:
         for n, batches in (1, 5), (2, 2), (3, 0):
-            cut_power(folder / f"copies/broker-{n}", batches)
+            cut_power(folder / f"copies/broker-{n}", batches, tear=100)
         (folder / "bundles").mkdir()
 
 

@@ -12,7 +12,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from growth import cut_power
+from powercut import cut_power
 
 MAX_RATIO = 2
 MAX_REQUESTS = 3
@@ -68,7 +68,7 @@ def measure(generator: Path, brokers: int, replicas: int, runs: int) -> tuple[fl
     subprocess.run([generator, "-shape", "fleet", "-brokers", str(brokers), "-n", str(brokers * replicas // 3), "-out", work / "data"], check=True)
     nodes = [work / f"data/broker-{n}" for n in range(1, brokers + 1)]
     for n, node in enumerate(nodes):
-        cut_power(node, n % 3)
+        cut_power(node, n % 3, tear=100)
     (work / "nodes.txt").write_text("".join(f"{node.name} data/{node.name}\n" for node in nodes))
     ratios = []
     for run in range(runs):

@@ -4,7 +4,6 @@ import argparse
 import json
 import os
 import shutil
-import struct
 import subprocess
 import sys
 import tempfile
@@ -13,6 +12,8 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
+
+from powercut import cut_power
 
 MIB = 1 << 20
 
@@ -101,33 +102,8 @@ def checkpoint_by_path(c: Cluster) -> Budget:
     return Budget(16 * MIB + size(damaged.parent.glob("*.log")) * 11 // 10, MIB)
 
 
-def cut_power(broker: Path, batches: int, torn: bool) -> int:
-    """Take the last batches of every log, and mark its last segment as unflushed. Return the bytes taken."""
-    (broker / ".kafka_cleanshutdown").unlink()
-    points, marks, taken = [], [], 0
-    for line in (broker / "replication-offset-checkpoint").read_text().splitlines()[2:]:
-        topic, number, end = line.split()
-        log = last_segment(broker / f"{topic}-{number}")
-        log.with_name(f"{int(end):020d}.snapshot").unlink()
-        data, starts, at = log.read_bytes(), [], 0
-        while at < len(data):
-            base, length = struct.unpack_from(">qi", data, at)
-            starts.append((at, base))
-            at += 12 + length
-        at, end_offset = starts[-batches] if batches else (at, int(end))
-        os.truncate(log, at - 100 * torn)
-        taken += len(data) - at + torn * (starts[1][0] - starts[0][0])
-        for suffix in ".index", ".timeindex":
-            os.truncate(log.with_suffix(suffix), 0)
-        points.append(f"{topic} {number} {int(log.stem)}\n")
-        marks.append(f"{topic} {number} {end_offset}\n")
-    for name, lines in ("recovery-point", points), ("replication", marks):
-        (broker / f"{name}-offset-checkpoint").write_text(f"0\n{len(lines)}\n" + "".join(lines))
-    return taken
-
-
 def extend(c: Cluster, torn: bool = False) -> Budget:
-    changed = sum(cut_power(broker, batches, torn) for broker, batches in zip(c.brokers, (5, 2, 0), strict=True))
+    changed = sum(cut_power(broker, batches, tear=-100 if torn else 0) for broker, batches in zip(c.brokers, (5, 2, 0), strict=True))
     unflushed = size(last_segment(p) for p in c.data.glob("*/o*-[0-9]"))
     c.collect(c.brokers, "--quick")
     c.collect(c.brokers, "--tails", "bundles", suffix=".tails")
