@@ -36,6 +36,12 @@ func TestAnIndexAnswersLikeItsLineage(t *testing.T) {
 			if x.At(offset) != l.At(offset) || !slices.Equal(x.In(offset, offset+5), l.In(offset, offset+5)) {
 				t.Fatalf("%v: offset %d has epoch %d, and the next five have %v", l, offset, x.At(offset), x.In(offset, offset+5))
 			}
+			before, rest, highest := x.Split(offset)
+			endsLater := func(r epoch.Range) bool { return r.To > offset }
+			isFirst := !slices.ContainsFunc(before, endsLater) && (len(rest) == 0 || endsLater(rest[0]))
+			if !isFirst || !slices.Equal(slices.Concat(before, rest), l) || highest != before.Latest() {
+				t.Fatalf("%v: split at %d into %v and %v, after epoch %d", l, offset, before, rest, highest)
+			}
 		}
 		for e := int32(0); e < 18; e++ {
 			wantStart, wantBefore := int64(math.MaxInt64), int32(-1)

@@ -1,6 +1,7 @@
 package clusterstate
 
 import (
+	"slices"
 	"testing"
 
 	"kafsck/format/kraft"
@@ -116,5 +117,21 @@ func TestSourceWordsPositions(t *testing.T) {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestConfigsForLeavesOutOtherTopics(t *testing.T) {
+	state := stateWith(
+		set(10, kraft.ResourceTopic, "t", MinISR, "1"),
+		set(20, kraft.ResourceBroker, "", MinISR, "2"),
+		set(30, kraft.ResourceTopic, "other", MinISR, "3"),
+		set(40, kraft.ResourceTopic, "t", RetentionMs, "4"),
+	)
+	var offsets []int64
+	for _, c := range state.ConfigsFor("t") {
+		offsets = append(offsets, c.Offset)
+	}
+	if !slices.Equal(offsets, []int64{10, 20, 40}) {
+		t.Errorf("the changes are at %v", offsets)
 	}
 }

@@ -36,6 +36,7 @@ func TestAgainstBitSets(t *testing.T) {
 					"Remove":         bitsOf(Remove(list, from, to)...) == set&^r,
 					"Overlaps":       Overlaps(list, from, to) == (set&r != 0),
 					"OverlapsSorted": OverlapsSorted(list, from, to) == (set&r != 0),
+					"ContainsSorted": ContainsSorted(list, from, to) == (set&r == r),
 					"Contains":       Contains(list, from, to) == (set&r == r),
 				} {
 					if !ok {
