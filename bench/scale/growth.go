@@ -18,6 +18,8 @@ var growing = map[string]func(n int) []partition{
 	"lost-epochs":      manyLostEpochs,
 	"unclean":          manyUncleanElections,
 	"restarts":         manyRestarts,
+	"leader-restarts":  manyLeaderRestarts,
+	"deleted-topics":   manyDeletedTopics,
 	"segments":         manySegments,
 	"damage":           manyDamagedPlaces,
 	"open":             manyOpenTransactions,
@@ -155,6 +157,34 @@ func manyRestarts(n int) []partition {
 			brokerEpochs[3] = m.next
 			m.register(3, fmt.Sprint("run ", i, " of "), at+2000)
 			m.say(at+3000, changeOf(ps[0], isr(1, 2, 3)))
+		}
+	}
+	return ps
+}
+
+// manyLeaderRestarts kills and starts the leader n times, and changes min.insync.replicas each time.
+func manyLeaderRestarts(n int) []partition {
+	ps := manyElections(n, true)
+	ps[0].past = func(m metadata) {
+		for e := 1; e <= n; e++ {
+			at, elected, killed := before(e, n), (n-e)%3+1, (n-e+1)%3+1
+			m.say(at, changeOf(ps[0], isr(elected), leader(elected)), head(17, 0).i32(killed).i64(brokerEpochs[killed]).raw(1).tag(0, buf{1}))
+			brokerEpochs[killed] = m.next
+			m.register(killed, fmt.Sprint("run ", e, " of "), at+30)
+			m.say(at+40, changeOf(ps[0], isr(1, 2, 3)), setting(ps[0].topic, "min.insync.replicas", fmt.Sprint(1+(n-e)%2)))
+		}
+	}
+	return ps
+}
+
+// manyDeletedTopics has n topics with a setting that only the metadata still show.
+func manyDeletedTopics(n int) []partition {
+	ps := small(1)
+	ps[0].past = func(m metadata) {
+		for i := range n {
+			p := partition{topic: fmt.Sprint("temporary-", i), replicas: rotated(i)}
+			m.say(before(i, n), head(2, 0).cstr(p.topic).raw(uuid(p.topic)...).raw(0), setting(p.topic, "retention.ms", "60000"), partitionRecord(p, p.topic))
+			m.say(before(i, n)+1, head(9, 0).raw(uuid(p.topic)...).raw(0))
 		}
 	}
 	return ps

@@ -15,7 +15,7 @@ import termios
 from pathlib import Path
 from typing import NamedTuple
 
-from measure import Run, build_generator, spawn
+from measure import Run, build_generator, excesses, size_of, spawn
 from powercut import cut_power
 
 MAX_GROWTH = 15
@@ -50,6 +50,11 @@ def with_server_log(feature: str) -> str:
     return feature.replace("copies", "--server-log copies/server.log copies")
 
 
+def of_one_broker(feature: str) -> str:
+    """dump prints each broker's copy of the metadata, which names every broker, so its input would grow a hundredfold."""
+    return f"{feature}/broker-1" if feature.startswith("dump") else feature
+
+
 ROWS = {
     "epochs": Row(1000, "epochs -n {n}"),
     "batches in one epoch": Row(1000, "one-epoch -n {n}"),
@@ -58,6 +63,7 @@ ROWS = {
     "elections in an idle partition": Row(1000, "elections -n {n} -incident"),
     "unclean elections": Row(300, "unclean -n {n} -incident"),
     "restarts": Row(300, "restarts -n {n} -incident"),
+    "restarts of the leader": Row(300, "leader-restarts -n {n} -incident"),
     "segments": Row(100, "segments -n {n} -incident"),
     "damaged places": Row(300, "damage -n {n}"),
     "transactions": Row(3000, "d -n {n} -incident"),
@@ -73,7 +79,8 @@ ROWS = {
     "partitions": Row(15, "a -n {n} -incident"),
     "partitions after a power cut": Row(40, "t -n {n}", AFTER_POWER_CUT),
     "topics": Row(30, "topics -n {n} -incident"),
-    "brokers": Row(10, "fleet -n {n} -brokers {n} -incident"),
+    "deleted topics": Row(1000, "deleted-topics -n {n} -incident"),
+    "brokers": Row(10, "fleet -n {n} -brokers {n} -incident", [of_one_broker(f) for f in FEATURES]),
     "log directories": Row(10, "log-dirs -n {n} -incident"),
     "server log lines": Row(5000, "server-log -n {n} -incident",
                             [with_server_log(f) for f in FEATURES if f.split()[0] in ("copies", "--json", "loss", "history", "report", BROWSER)]),
@@ -92,11 +99,22 @@ class Result(NamedTuple):
     def growth(self) -> float:
         return self.large.cpu / max(self.small.cpu, CPU_FLOOR)
 
+    def command(self) -> str:
+        """Return the feature without its input and output."""
+        words = self.feature.split(" --out ")[0].split()
+        return " ".join(word for word in words if not word.startswith("copies"))
+
     def failure(self) -> str:
+        command = self.command() or "triage"
+        row = ROWS[self.row]
+        must_find_loss = command in ("triage", "diff", "loss") and "-incident" in row.shape
+        codes = [1] if must_find_loss else [0, 1, 2, 3]
+        found = [f"over {MAX_GROWTH} times"] if self.growth() > MAX_GROWTH else []
         for run in self.small, self.large:
-            if not 0 <= run.code <= 3:
-                return "stopped at the limit" if run.code < 0 else f"exit code {run.code}"
-        return f"over {MAX_GROWTH} times" if self.growth() > MAX_GROWTH else ""
+            if run.code not in codes:
+                found.append("stopped at the limit" if run.code < 0 else f"exit code {run.code}")
+            found += excesses(command, row.shape.split()[0], run)
+        return "; ".join(found)
 
     def __str__(self) -> str:
         name = " ".join(word for word in self.feature.split() if not word.startswith("copies")) or "verdict"
@@ -148,11 +166,11 @@ def browse(argv: list[str], folder: Path, cpu_limit: int) -> Run:
     return Run(usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024, 0, 0, os.waitstatus_to_exitcode(status), False)
 
 
-def run(args: argparse.Namespace, feature: str, folder: Path) -> Run:
+def run(args: argparse.Namespace, feature: str, folder: Path, input_bytes: int) -> Run:
     argv = [args.binary, *feature.split()]
     if argv[1] == BROWSER:
         return browse(argv, folder, args.limit)
-    return spawn(argv, folder / "output.txt", 1, 100 * args.limit, args.limit)
+    return spawn(argv, folder / "output.txt", input_bytes, 100 * args.limit, args.limit)
 
 
 def measure(args: argparse.Namespace, generator: Path, name: str) -> list[Result]:
@@ -161,10 +179,11 @@ def measure(args: argparse.Namespace, generator: Path, name: str) -> list[Result
     folders = {n: generator.with_name(str(n)) for n in (size, 10 * size)}
     for n, folder in folders.items():
         generate(generator, row, n, folder)
+    input_bytes = {folder: size_of(folder) for folder in folders.values()}
     chosen = [f for f in row.features if not args.feature or any(f.startswith(words) for words in args.feature)]
     results = []
     for feature in chosen:
-        results.append(Result(name, size, feature, *(run(args, feature, folder) for folder in folders.values())))
+        results.append(Result(name, size, feature, *(run(args, feature, folder, input_bytes[folder]) for folder in folders.values())))
         print(results[-1], results[-1].failure(), file=sys.stderr, flush=True)
     for folder in folders.values():
         shutil.rmtree(folder)

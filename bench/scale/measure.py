@@ -9,7 +9,10 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-MAX_RSS_MIB, MAX_REREAD = 256, 3
+MAX_RSS_MIB, MAX_READ, MAX_REREAD, MAX_LINES = 256, 1.3, 3, 200
+# On shapes a to f, these commands have limits on the bytes that they read and on their lines.
+READ_ONCE = ["triage", "check", "diff", "loss"]
+LIMITED = [*READ_ONCE, "predict start", "predict leader", "repair plan", "export --lost", "history", "groups", "txns"]
 
 
 class Run(NamedTuple):
@@ -19,6 +22,20 @@ class Run(NamedTuple):
     lines: int
     code: int
     killed: bool
+
+
+def excesses(command: str, shape: str, done: Run) -> list[str]:
+    """Return the limits on memory, reads and output that a run has passed."""
+    limits = [("MiB", done.rss, MAX_RSS_MIB)]
+    if command in LIMITED and shape in list("abcdef"):
+        is_read_once = command in READ_ONCE and shape not in "cf"  # compacted logs and lost records are read again
+        most_read = MAX_READ if is_read_once else MAX_REREAD
+        limits += [("times the input read", done.read, most_read), ("lines", done.lines, MAX_LINES)]
+    return [f"{round(got, 2):g} {unit}, at most {most}" for unit, got, most in limits if got > most]
+
+
+def size_of(folder: Path) -> int:
+    return sum(os.path.getsize(os.path.join(d, f)) for d, _, files in os.walk(folder) for f in files)
 
 
 def run(binary: str, command: str, data: Path, size: int, cap: int) -> Run:
@@ -63,4 +80,4 @@ def generate(work: Path, shape: str, n: int, incident: int) -> tuple[Path, int]:
         shutil.rmtree(part, ignore_errors=True)
         subprocess.run([work / "gen", "-shape", shape, "-n", str(n), f"-incident={incident}", "-out", part], check=True)
         part.rename(data)
-    return data, sum(os.path.getsize(os.path.join(d, f)) for d, _, files in os.walk(data) for f in files)
+    return data, size_of(data)

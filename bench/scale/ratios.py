@@ -8,7 +8,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from measure import Run, generate, run, spawn
+from measure import LIMITED, Run, excesses, generate, run, spawn
 
 TIMEOUT = 1800  # seconds
 ONE_PARTITION = "diff --partition orders.t000-0"
@@ -24,7 +24,7 @@ GOALS: dict[str, list[tuple[str, str, float]]] = {
 }
 
 
-def cpu_of(name: str, args: argparse.Namespace, data: Path, size: int) -> float:
+def run_of(name: str, args: argparse.Namespace, data: Path, size: int) -> Run:
     result: Run
     text, highest_code = data.with_name("yardstick.txt"), 0
     if name == "bare":
@@ -40,7 +40,7 @@ def cpu_of(name: str, args: argparse.Namespace, data: Path, size: int) -> float:
     text.unlink(missing_ok=True)
     if not 0 <= result.code <= highest_code:
         sys.exit(f"{name} on {data} ended with exit code {result.code}")
-    return result.cpu
+    return result
 
 
 def compare(args: argparse.Namespace, work: Path) -> int:
@@ -51,14 +51,18 @@ def compare(args: argparse.Namespace, work: Path) -> int:
         data, size = generate(work, shape, SIZES[shape], 1)
         goals = [goal for goal in GOALS[shape] if args.old or not goal[1].startswith("old ")]
         # The first read of new files is slow, so the short runs take turns and the best one counts.
-        rounds = [{name: cpu_of(name, args, data, size) for name in ("bare", "triage")} for _ in range(3)]
-        cpu = {name: min(r[name] for r in rounds) for name in rounds[0]}
-        for name in [name for goal in goals for name in goal[:2]] + (["kafka-dump-log"] if args.kafka_libs else []):
-            if name not in cpu:
-                cpu[name] = cpu_of(name, args, data, size)
-        print(f"{shape}:", ", ".join(f"{name} {seconds:.2f} s" for name, seconds in cpu.items()), flush=True)
+        rounds = [{name: run_of(name, args, data, size) for name in ("bare", "triage")} for _ in range(3)]
+        runs = {name: min(r[name] for r in rounds) for name in rounds[0]}
+        for name in [name for goal in goals for name in goal[:2]] + args.command + (["kafka-dump-log"] if args.kafka_libs else []):
+            if name not in runs:
+                runs[name] = run_of(name, args, data, size)
+        print(f"{shape}:", ", ".join(f"{name} {done.cpu:.2f} s and {done.rss:.0f} MiB" for name, done in runs.items()), flush=True)
+        for name in runs.keys() & LIMITED:
+            for excess in excesses(name, shape, runs[name]):
+                missed = True
+                print(f"  MISS {name}: {excess}", flush=True)
         for command, yardstick, most in goals:
-            ratio = cpu[command] / cpu[yardstick]
+            ratio = runs[command].cpu / runs[yardstick].cpu
             missed |= ratio > most
             print(f"  {'MISS' if ratio > most else 'ok  '} {command} / {yardstick}: {ratio:.3f}, at most {most:.3f}", flush=True)
         if not args.keep:
@@ -72,6 +76,7 @@ def main() -> int:
     parser.add_argument("--old", metavar="BINARY", type=os.path.abspath, help="kafsck at commit be76247")
     parser.add_argument("--kafka-libs", metavar="DIR", type=os.path.abspath, help="the jars of Kafka 4.3")
     parser.add_argument("--shape", action="append", choices=GOALS, help="only this shape (repeatable)")
+    parser.add_argument("--command", action="append", default=[], choices=LIMITED, help="also hold this command to the limits (repeatable)")
     parser.add_argument("--keep", metavar="DIR", type=Path, help="keep the data in DIR, and use the data that are there")
     args = parser.parse_args()
     if args.keep:

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kafsck/cli/input"
-	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/records/search"
 	"kafsck/replica"
