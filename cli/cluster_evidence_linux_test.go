@@ -103,6 +103,13 @@ func TestADamagedLeaderHasLostNothingBesideInSyncReplicas(t *testing.T) {
 	b.expect("verdict", 1, "DAMAGED", "Stop broker 2", "!LOST")
 }
 
+func TestTheRepairAfterAStopReadsWhatAQuickRunHasFound(t *testing.T) {
+	b := newAskedBroker(t).own()
+	b.flipBit()
+	b.start()
+	b.expect("verdict --quick", 1, "Stop broker 2", "kafsck repair --bootstrap-server", `!kafsck repair[^$]*--quick`)
+}
+
 func TestDoneNamesWhatNoRestoreCouldSend(t *testing.T) {
 	b := newAskedBroker(t).own()
 	b.start()

@@ -75,10 +75,11 @@ func (b *askedBroker) expect(command string, code int, patterns ...string) {
 	expectProse(b.t, command+asking, b.dir, code, patterns...)
 }
 
-// forkAt lets the leader's newest epoch begin before the end of the broker's orders-1, whose high watermark is 864 of 866.
+// forkAt lets the next epoch begin before the end of the broker's orders-1, whose high watermark is 864 of 866.
 func (b *askedBroker) forkAt(offset int64) {
 	epochs := b.Partitions["orders-1"].Log.Epochs
-	epochs[len(epochs)-1].Start = offset
+	last := len(epochs) - 1
+	epochs[last] = restorecall.Epoch{Epoch: epochs[last-1].Epoch + 1, Start: offset}
 }
 
 func (b *askedBroker) flipBit() { editing("orders-1/*.log", 1, withFlippedBit)(b.t, b.dir) }

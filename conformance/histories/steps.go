@@ -221,7 +221,7 @@ func (o *operator) stopFirst(s step, running []int) ([]step, error) {
 
 var (
 	// unfilled matches the inputs that a history does not have, such as server logs.
-	unfilled = regexp.MustCompile(`\b(LOGS|METADATA|LOGDIR|DEVICE|OTHER_DISK|ID|LEADERS|PARTITION)\b`)
+	unfilled = regexp.MustCompile(`\b(LOGS|METADATA|LOGDIR|DEVICE|OTHER_DISK|ID|LEADERS|LEADER_DIR|PARTITION)\b`)
 	logDirs  = regexp.MustCompile(`LOGDIR(\.\.\.)?`)
 	movesLog = regexp.MustCompile(`\b(?:mv|cp -p --parents) -- (\S+)`)
 )

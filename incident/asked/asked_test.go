@@ -70,7 +70,7 @@ func TestComparison(t *testing.T) {
 	}{
 		{"a leader that continues the log truncates nothing", inSync + "hw 10", led(0, 20, "0:0", "1:10"), "follows"},
 		{"the tail of an ordinary failover is no loss", inSync + "hw 7", led(0, 20, "0:0", "1:8"), "truncates, tail 8..10"},
-		{"several elections in a row are no ordinary failover", inSync + "hw 7", led(0, 20, "0:0", "3:8"), "truncates, lost 8..10 unknown unknown"},
+		{"several elections in a row are no ordinary failover", inSync + "hw 7", led(0, 20, "0:0", "2:8"), "truncates, lost 8..10 unknown unknown"},
 		{"the tail of a handover that the metadata show is no loss", "create 1,2\nleader 2\nreplica 1 e0:0..10 ; hw 7", led(0, 20, "0:0", "1:8"), "truncates, tail 8..10"},
 		{"that holds without metadata too", "replica 1 e0:0..10 ; hw 7", led(0, 20, "0:0", "1:8"), "truncates, tail 8..10"},
 		{"records below the high watermark are lost, and the rest may be", inSync + "hw 7", led(0, 20, "0:0", "1:5"), "truncates, lost 5..7 yes unknown, lost 7..10 unknown unknown"},

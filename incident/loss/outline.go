@@ -193,10 +193,15 @@ func isOnlyAnElection(l *model.Loss) bool {
 	})
 }
 
-// epochsOfFailover is how far one failover raises the leader epoch. ZooKeeper's controller does so for the election, and may again
-// when it shrinks the ISR. A partition with unreplicated records is busy, so the new leader soon writes in that epoch. If its log
-// goes on in a later one, the partition has had further elections without a record, as when all its replicas crash.
-const epochsOfFailover = 2
+// epochsOfFailover returns how far one failover raises the leader epoch. A partition with unreplicated records is busy, so the new
+// leader soon writes in that epoch. If its log goes on in a later one, there have been further elections without a record, as
+// when all replicas crash.
+func epochsOfFailover(p *model.Partition) int32 {
+	if p.Cluster.UsesZooKeeper() { // that controller may raise it again when it shrinks the ISR
+		return 2
+	}
+	return 1
+}
 
 // isFailoverTail reports whether a loss may be what every failover leaves: records above the high watermark. Where the metadata
 // on this disk show the next election, they have graded it. Otherwise it is a tail unless something speaks against that.
@@ -226,7 +231,7 @@ func isFailoverTail(p *model.Partition, leader *model.Copy, l *model.Loss, all [
 	if !l.Counts() || endsBefore(p, next) {
 		own := p.ReadableLive()[0]
 		hadPeer := !l.Counts() || model.StandingOf(p.Changes, own.Broker) <= model.HasInSyncPeer
-		isElected := next-e <= epochsOfFailover && !model.UncleanAfter(p, e) && !p.Asked.MayForkEarlier
+		isElected := next <= e+epochsOfFailover(p) && !model.UncleanAfter(p, e) && !p.Asked.MayForkEarlier
 		return hadPeer && (!l.Counts() || (isElected && isAboveWatermark(p, l)))
 	}
 	return false

@@ -251,11 +251,15 @@ func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 	if !isCleaned && precedesRewind && j.p.Asked.IsSynced() { // no closing check follows
 		return "a crash or an unclean election in __transaction_state"
 	}
-	if c.Log.LatestEpoch() <= written || isCleaned {
+	latest := c.Log.LatestEpoch()
+	if j.p.Asked.IsSynced() { // a follower gets an epoch only with its first batch
+		latest = max(latest, j.p.Asked.State.LeaderEpoch)
+	}
+	if latest <= written || isCleaned {
 		return ""
 	}
 	isEndedOutage := func(e kraft.Change) bool {
-		return e.Leader < 0 && written < e.LeaderEpoch && e.LeaderEpoch < c.Log.LatestEpoch()
+		return e.Leader < 0 && written < e.LeaderEpoch && e.LeaderEpoch < latest
 	}
 	hasCrashed := slices.ContainsFunc(j.p.Crashes, func(crash model.Crash) bool { return crash.LeaderEpoch > written })
 	switch {

@@ -145,6 +145,10 @@ func (r *facts) quickVerdictOn(dirs []string, known ...string) string {
 }
 
 func (r *facts) verdictOn(dirs []string, isQuick bool, known ...string) string {
+	return OnPaths(dirs...)("", r.laterFlags(isQuick, known...)...)
+}
+
+func (r *facts) laterFlags(isQuick bool, known ...string) []string {
 	flags := lists.Without(r.Lasting, func(word string) bool { return word == "--quick" })
 	if isQuick {
 		flags = append([]string{"--quick"}, flags...)
@@ -164,7 +168,7 @@ func (r *facts) verdictOn(dirs []string, isQuick bool, known ...string) string {
 	for _, file := range known {
 		give("--known", file)
 	}
-	return OnPaths(dirs...)("", flags...)
+	return flags
 }
 
 func (r *runbook) referToOwnDirectories() {
@@ -272,6 +276,10 @@ func (r *runbook) repairWithCluster(b model.BrokerRef) {
 	s := r.add(steps.Plan, "plan the repair", []model.BrokerRef{b}, "Prepare the start.")
 	s.GoOn("It shows one plan, and asks before it repairs a file or moves a log aside.").GoOn(r.skipWarning())
 	s.Command = r.goOn("repair")
+	// The stop moves the checkpoints, so another quick run would read other parts, and could miss this damage.
+	if r.Case.Quick.Used && r.isRunning(b) && r.obstacles().Has(decision.Refetch) {
+		s.Command = OnPaths(r.Paths...)("repair", append(r.laterFlags(false), r.progressFlags()...)...)
+	}
 	s.Continues = true
 }
 

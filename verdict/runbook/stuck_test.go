@@ -92,3 +92,15 @@ func TestABrokerIsNotStoppedAgainForARepairThatAPlanHasRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestFutileExportsEndTheListBesideTheCluster(t *testing.T) {
+	for exports, want := range map[int]steps.Kind{maxFutileExports - 1: steps.Save, maxFutileExports: steps.Manual} {
+		r := emptyRunbook()
+		r.restart.ToSave = []model.RecordRange{{Partition: "t-0", To: 5, Records: 5, Holders: verdict.BrokerRefs(1)}}
+		r.Exports = make([]verdict.Export, exports)
+		r.exportLost()
+		if len(r.list) != 1 || r.list[0].Kind != want {
+			t.Errorf("after %d exports: %v", exports, r.list)
+		}
+	}
+}
