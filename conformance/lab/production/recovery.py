@@ -21,7 +21,7 @@ START = "kafsck is watching"
 RESTORED = r"(?s)RESTORED .*?Receipts?:"
 # With interruptions, the connections are cut or the command is killed when each of these first shows.
 CUTS = ("collecting, ", "fetching records, ", "repairing, ", r"sent [1-9][\d,]* of")
-KILLS = ("Collected evidence", "Kept the evidence", "Kept the ends", "PLAN ", "Repaired and", "The nodes are up", "Saved the records",
+KILLS = ("Collected evidence", "Kept the evidence", "Saved the newest", "PLAN ", "Repaired and", "The nodes are up", "Saved the records",
          "DRY RUN", r"sent [1-9][\d,]* of \d", r"\.receipt", r"[\r\n]CLOSED")  # fmt: skip
 
 
