@@ -26,7 +26,7 @@ class Run(NamedTuple):
 
 def excesses(command: str, shape: str, done: Run) -> list[str]:
     """Return the limits on memory, reads and output that a run has passed."""
-    limits = [("MiB", done.rss, MAX_RSS_MIB)]
+    limits: list[tuple[str, float, float]] = [("MiB", done.rss, MAX_RSS_MIB)]
     if command in LIMITED and shape in list("abcdef"):
         is_read_once = command in READ_ONCE and shape not in "cf"  # compacted logs and lost records are read again
         most_read = MAX_READ if is_read_once else MAX_REREAD
