@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 
 	"github.com/spf13/pflag"
 
@@ -50,6 +51,7 @@ func (o *resourceOptions) apply(f *pflag.FlagSet) error {
 	budget.Set(budget.Limits{Memory: o.memory.bytes, Jobs: o.jobs, TmpDir: o.tmpDir})
 	// The rest is for the program itself and the garbage collector's lag.
 	setMemoryLimit(budget.Memory() / 4 * 3)
+	watchHeapOnce()
 	return nil
 }
 
@@ -71,15 +73,35 @@ func allowForReplicas(c *logdir.Case, least int64) {
 			need += least
 		}
 	}
-	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))
+	raiseMemoryLimit(need)
 }
 
 // allowForEvidence raises that limit to twice the memory in use. Each round of an incident's evidence stays in memory
 // with its listings and its metadata, so that many rounds would fill any fixed limit.
-func allowForEvidence() {
+func allowForEvidence() { raiseMemoryLimit(2 * liveHeap()) }
+
+var watchHeapOnce = sync.OnceFunc(func() { watchHeap(false) })
+
+// watchHeap looks at the heap after each garbage collection. Once the data in use fill the limit, collecting more often
+// frees nothing and multiplies the time, so from then on the limit stays a half above them.
+func watchHeap(wasFull bool) {
+	runtime.AddCleanup(new(*byte), func(wasFull bool) {
+		live := liveHeap()
+		isFull := wasFull || live > debug.SetMemoryLimit(-1)/8*7
+		if isFull {
+			raiseMemoryLimit(live / 2 * 3)
+		}
+		watchHeap(isFull)
+	}, wasFull)
+}
+
+func liveHeap() int64 {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
-	need := 2 * int64(live[0].Value.Uint64())
+	return int64(live[0].Value.Uint64())
+}
+
+func raiseMemoryLimit(need int64) {
 	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))
 }
 
@@ -91,7 +113,7 @@ func allowForCases(cases []*logdir.Case) {
 			need += bytesPerReplica
 		}
 	}
-	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))
+	raiseMemoryLimit(need)
 	allowForEvidence()
 }
 
