@@ -93,6 +93,7 @@ func (o *operator) choose(s step) step {
 		{"--keep-limit", true},
 		{"--new-disk", true},
 		{"--retired-id", true},
+		{"--freed", s.Kind == "add-input"}, // The operator has given all that the disks have.
 		{"--in-place", !o.hasCopied},
 		{"--stopped", (isQuestion || s.Kind == "restore") && o.areAllDown()},
 		{"--running", isQuestion && len(down) == 0},
