@@ -72,6 +72,8 @@ func (r *runbook) whyStopped(brokers []model.BrokerRef) string {
 		return "it could lead " + words.Few(starts.Names(refetched), 1) + " with an empty log"
 	case len(r.repaired()) > 0 || own.Has(decision.Repair):
 		return "the files need a repair first"
+	case len(r.Case.Seen.LacksOldest) > 0 && len(r.judgement().Weightiest(brokers...)) == 0:
+		return "its oldest segments are missing"
 	}
 	weightiest := r.judgement().Weightiest(brokers...)
 	if r.exportsLater { // the folder has those records
