@@ -1,6 +1,8 @@
 package loss_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"kafsck/incident"
@@ -69,4 +71,23 @@ func gradesOfLosses(p *model.Partition) (list []graded) {
 		list = append(list, gradeOf(l))
 	}
 	return list
+}
+
+func TestEveryDamagedRangeHasItsRepairSource(t *testing.T) {
+	const places = 300
+	var damage strings.Builder
+	for i := range places {
+		fmt.Fprintf(&damage, " ; damage batch=%d field=maxtimestamp flip=0", 2*i+1)
+	}
+	log := fmt.Sprintf("e0:0..%d ; hw %[1]d ; clean", 2*places+1)
+	inc := scenario.Open(t, "create 1,2\nreplica 1 "+log+damage.String()+"\nreplica 2 "+log, incident.Options{Files: true})
+	losses := scenario.Partition(t, inc).Losses
+	if len(losses) != places {
+		t.Fatalf("got %d ranges, want %d", len(losses), places)
+	}
+	for _, l := range losses {
+		if len(l.MendedBy) != 1 {
+			t.Fatalf("offset %d has the sources %v, want broker 2", *l.From, l.MendedBy)
+		}
+	}
 }

@@ -18,9 +18,6 @@ import (
 // maxMendBytes limits the bytes read to find a repair source.
 const maxMendBytes = 256 << 20
 
-// maxMends limits the ranges for which a repair source is sought.
-const maxMends = 256
-
 // findRepairSources sets MendedBy on the losses that a repair can undo. These are the losses of a log that is damaged,
 // or that its start truncates at damage, and whose records another replica can supply.
 func (j *Finder) findRepairSources(leader *model.Copy, losses []model.Loss) error {
@@ -37,7 +34,7 @@ func (j *Finder) findRepairSources(leader *model.Copy, losses []model.Loss) erro
 	if own.State != replica.Live || p.Compacted() {
 		return nil
 	}
-	for l := range lists.Pointers(lists.Head(losses, maxMends)) {
+	for l := range lists.Pointers(losses) {
 		isDefect := cut || l.Cause == model.CauseDamage || l.Cause == model.CauseMissingRange
 		if !l.Counts() || l.Basis != "copy" || !isDefect {
 			continue
@@ -165,7 +162,7 @@ func intactBefore(t *splice.Target, at int64) int64 {
 
 // FindKeptRepairSources finds the replicas that can repair the ranges in which follower and leader differ.
 func FindKeptRepairSources(p *model.Partition, leader, follower *model.Copy, kept []model.KeptRange) error {
-	for k := range lists.Pointers(lists.Head(kept, maxMends)) {
+	for k := range lists.Pointers(kept) {
 		if k.Kind != diff.Damaged && k.Kind != diff.MissingRange {
 			continue
 		}
