@@ -90,15 +90,16 @@ func (j *job) addTransactions(s *replica.Supplement, state replica.State) error 
 
 // recordsNotIn returns the offsets of the requested records that the first bundle showed, and that were not found.
 func recordsNotIn(requests []Request, found keep.Holding) (list []replica.Span) {
-	lineages := map[*replica.Described]*epoch.Index{}
+	indexes := map[*epoch.Range]*epoch.Index{} // by the first range, because the requests for one log share its lineage
 	for _, r := range requests {
-		if !r.Cut || r.Detail != bundle.Records {
+		if !r.Cut || r.Detail != bundle.Records || len(r.First.Lineage) == 0 {
 			continue
 		}
-		if lineages[r.First] == nil {
-			lineages[r.First] = epoch.NewIndex(r.First.Lineage)
+		key := &r.First.Lineage[0]
+		if indexes[key] == nil {
+			indexes[key] = epoch.NewIndex(r.First.Lineage)
 		}
-		for _, e := range lineages[r.First].Around(r.From, r.To) {
+		for _, e := range indexes[key].Around(r.From, r.To) {
 			if from, to := max(e.From, r.From), min(e.To, r.To); from < to {
 				list = append(list, found.Lacks(from, to, e.Epoch)...)
 			}
