@@ -119,6 +119,9 @@ func (r *runbook) startOnlyNode() {
 	hasOfferedBackup := r.keepProofOfLoss(unlessPutBack + "keep")
 	r.addStart(r.toStart, "%s %s.", words.If((lostRecords || lacksRecords) && !hasOfferedBackup, unlessPutBack+"start", "Start"), r.nodes(r.toStart))
 	r.adviseAfterLoss(lostRecords)
+	if r.hasOnlyCrashedHere() {
+		r.recordOwnCrash()
+	}
 }
 
 // keepProofOfLoss adds kafsck prestart if the start lowers a high watermark, and reports whether it does. The backup of a

@@ -81,7 +81,7 @@ func (r *facts) needsWayBack(b model.BrokerRef) bool {
 		isPlain := r.hasPlainDirectoriesOf(b) && !r.FolderExists && r.Case.Closing == nil
 		isIdle := !r.Nodes.IsProvedRunning(b) && !r.Planned.hasWork()
 		isSimple := isPlain && (r.obstacles().Has(decision.Repair) || !r.mayLackMarker()) // only the closing check finds such a transaction
-		return isDamaged && isSimple && isIdle
+		return (isDamaged || r.hasOnlyCrashedHere()) && isSimple && isIdle
 	}
 	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0 || r.hasAnswer()
 	if r.obstacles().Has(decision.OwnMetadata) && !r.Metadata.OneDisk.IsEntire && !awaitsStart {
@@ -92,6 +92,11 @@ func (r *facts) needsWayBack(b model.BrokerRef) bool {
 	needsInputs := (r.showsLoss() && !r.Nodes.IsStopped(b)) || r.Metadata.OneDisk.IsPartial
 	isWanted := awaitsStart || asksForMetadata || !needsInputs
 	return r.isSick() || (isWanted && !r.isRunning(b))
+}
+
+// hasOnlyCrashedHere reports whether the inputs are a node's own directories, and show nothing worse than a crash.
+func (r *facts) hasOnlyCrashedHere() bool {
+	return r.Case.Class() == verdict.Undetermined && r.Case.OnlyCrashed() && r.Metadata.OneDisk.IsWhole()
 }
 
 // isSick reports whether the files of that broker need more than a start.

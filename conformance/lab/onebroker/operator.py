@@ -84,7 +84,9 @@ class Operator:
         lab = self.scene.lab
         command = self.filled(step["command"] or "")
         program, *words = shlex.split(command) or [""]
-        if program == "kafsck" and self.has_started:
+        if program == "kafsck" and ">" in words:
+            (self.desk / words[-1]).write_text(self.run(*words[:-2]))
+        elif program == "kafsck" and self.has_started:
             self.after_start += self.run(*words)
         elif program == "kafsck":
             self.commands += 1
