@@ -67,8 +67,11 @@ def play_asking(kafsck: str, scene: Scene, incident: incidents.Incident) -> str:
         assert (operator.commands, operator.checks) == (1, 0), (operator.commands, operator.checks)
     if not operator.has_started:
         held_back[incident](scene)
-    elif incident is incidents.flipped_bit and len(scene.nodes) == 1:  # no other replica had that batch
+    elif incident in (incidents.flipped_bit, incidents.power_cut) and len(scene.nodes) == 1:  # no other replica had those batches
         assert operator.result == "LOST", operator.result
+        known = operator.desk / "known.jsonl"
+        known.write_text(operator.run("loss", "--json", str(scene.data)))
+        scene.receipts.append(known)
     elif incident is incidents.hidden_topic:
         assert operator.result == "NOT COMPARED", operator.result
     else:

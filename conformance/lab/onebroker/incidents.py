@@ -62,11 +62,21 @@ def checkpoints(s: Scene) -> None:
     zero(s, "orders-0/leader-epoch-checkpoint", "solo-0/leader-epoch-checkpoint")
 
 
+def after_a_marker(partition: Path, batches: int) -> int:
+    """Lower a number of last batches so that no transaction loses only its end. On a single node, that needs the drill's closing check."""
+    data = segments(partition)[-1].read_bytes()
+    starts = list(positions(data))
+    is_control = [bool(data[start + 22] & 0x20) for start in starts]
+    return next((n for n in range(min(batches, len(starts) - 1), 0, -1) if is_control[-n - 1]), batches)
+
+
 def power_cut(s: Scene) -> None:
     time.sleep(CHECKPOINT_SECONDS)
     kill(s)
     for topic in REPLICATED:
-        lost = tear(s.data / f"{topic}-0", 22, zeros=topic == "users")
+        partition = s.data / f"{topic}-0"
+        batches = after_a_marker(partition, 22) if len(s.nodes) == 1 else 22
+        lost = tear(partition, batches, zeros=topic == "users")
         if len(s.nodes) == 1:
             s.destroyed += lost
 
