@@ -121,7 +121,7 @@ func TestVerdictTestsTheConditionsOfTheStart(t *testing.T) {
 		{"the broker runs on another disk", func(b *askedBroker) { b.Brokers = []int32{1, 2, 3} }, 0, []string{"does not run on these directories", "!" + start, "!DONE"}},
 		{"a longer follower", func(b *askedBroker) {
 			b.Partitions["orders-1"] = &restorecall.Partition{Leader: -1, Replicas: []int32{1, 2}, ELR: []int32{2}, Ends: map[int32]int64{1: 870}}
-		}, 1, []string{"^DO NOT START", "broker 1 has offsets 866–869", "!" + start}},
+		}, 1, []string{"^DO NOT START", "broker 1 has offsets 866–869", "run this again without --bootstrap-server", "!" + start}},
 		{"another cluster", func(b *askedBroker) { b.ClusterID = "theirs" }, 64, []string{`leads to the cluster "theirs"`, "!" + start}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -184,7 +184,7 @@ func TestRepairMovesALogAside(t *testing.T) {
 }
 
 func TestTheStartNamesAnUnprovedSettingOfUncleanElections(t *testing.T) {
-	const line = "If a controller's own file has unclean.leader.election.enable=true, first set it to false for orders"
+	const line = "If a controller's server.properties has unclean.leader.election.enable=true, first set it to false for the topic orders"
 	for _, isFromBroker := range []bool{true, false} {
 		b := newAskedBroker(t).own()
 		b.flipBit()

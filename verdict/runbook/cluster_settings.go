@@ -76,7 +76,8 @@ func (r *runbook) withoutUncleanElections(empty []string, start func()) {
 func (r *runbook) mindControllers(topics []string) {
 	at := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start })
 	if at >= 0 && len(topics) > 0 {
-		r.list[at].GoOn("If a controller's own file has " + uncleanEnable + "=true, first set it to false for " + words.Few(topics, examples) + ".")
+		r.list[at].GoOn("If a controller's server.properties has " + uncleanEnable + "=true, first set it to false for the " +
+			words.Plural(len(topics), "topic ", "topics ") + words.Few(topics, examples) + ".")
 	}
 }
 

@@ -122,8 +122,13 @@ func (r *runbook) addDisks(disks []model.BrokerRef, why string) {
 		r.add(steps.AddInput, "name the brokers", disks, "No meta.properties gives the id of %s, which may be the missing %s. Run this again with --broker ID=PATH.", narrate.Brokers(unnamed), who)
 		return
 	}
-	r.add(steps.AddInput, "add "+who, disks, "Add the log directories or %s of %s, which %s, and run this again. If %s gone for good, run this again with --dead %s.",
-		words.Plural(n, "the bundle", "the bundles"), who, why, words.Plural(n, "that disk is", "one of those disks is"), words.Plural(n, disks[0].Name, "ID"))
+	r.add(steps.AddInput, "add "+who, disks, "Add the log directories or %s of %s, which %s, and run this again%s. If %s gone for good, run this again with --dead %s.",
+		words.Plural(n, "the bundle", "the bundles"), who, why, r.withoutAddress(), words.Plural(n, "that disk is", "one of those disks is"), words.Plural(n, disks[0].Name, "ID"))
+}
+
+// withoutAddress completes a request for the files of other brokers, which that flag refuses.
+func (r *facts) withoutAddress() string {
+	return words.When(r.Online.Address != "", " without --bootstrap-server")
 }
 
 const moreTitle = "collect more"
@@ -285,7 +290,8 @@ func (r *runbook) addLateEvidence() (ends bool) {
 		r.addUnread()
 		return true
 	case !asked && c.LacksReplicas():
-		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
+		s := r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again%s.",
+			words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"), r.withoutAddress())
 		s.Instead = r.rebuildOnlyNode()
 	case r.lacksServerLogs():
 		s := r.add(steps.AddInput, serverLogsTitle, nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. "+

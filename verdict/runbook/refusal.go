@@ -38,7 +38,8 @@ func (r *runbook) refuseStart(route starts.Route) (ends bool) {
 		unchecked := r.restart.Unchecked
 		r.addDisks(verdict.BrokerRefs(unchecked...), words.Plural(len(unchecked), "decides", "decide")+" what the start truncates")
 	case left.Has(decision.NoMetadata) && r.Case.LacksReplicas() && r.Case.Seen.WithoutMetadata:
-		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again. They decide what the start truncates.").
+		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again%s. "+
+			"They decide what the start truncates.", r.withoutAddress()).
 			Instead = r.rebuildOnlyNode()
 	case left.Has(decision.NoMetadata):
 		r.addMetadata()
