@@ -121,6 +121,9 @@ func (s *diffScreen) compare() ui.Task {
 		case d.A == b && d.B == a:
 			x := d.Divergence
 			x.Sides[0], x.Sides[1] = x.Sides[1], x.Sides[0]
+			if x.Bad >= 0 {
+				x.Bad = 1 - x.Bad
+			}
 			src.Hunks = append(src.Hunks, hunkOf(&x, a, b))
 		}
 	}
@@ -139,8 +142,12 @@ func (s *diffScreen) compare() ui.Task {
 }
 
 func hunkOf(d *diff.Divergence, a, b *model.Copy) aligned.Hunk {
-	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Label()), narrate.SideText(&d.Sides[0]), words.Capital(b.Label()), narrate.SideText(&d.Sides[1]))
-	if d.Sides[1].From >= d.Sides[1].To {
+	sides := d.Sides
+	if d.Kind == diff.RecordLoss && d.Bad >= 0 { // the side without the records has their range too
+		sides[d.Bad].To = sides[d.Bad].From
+	}
+	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Label()), narrate.SideText(&sides[0]), words.Capital(b.Label()), narrate.SideText(&sides[1]))
+	if sides[1].From >= sides[1].To {
 		text += " there"
 	}
 	if d.EqualFrom != nil {
