@@ -109,6 +109,15 @@ func (c Count) Phrase(adjective string) string {
 	return words.When(c.AtLeast, "at least ") + phrase
 }
 
+// UnprovenClause follows Phrase if nothing proves that the records were committed. Beside aborted records and markers, that
+// word would seem to be about their transaction.
+func (c Count) UnprovenClause() string {
+	if c.Records == 0 && (c.Aborted > 0 || c.Markers > 0) {
+		return " that may have been fully replicated"
+	}
+	return " that may have been committed"
+}
+
 // Cell formats the count for a table: "80", "80+" for a lower bound, "~80" for an estimate, "?" for an unknown number,
 // and "80 internal" or "80 offsets" for records of internal topics or of unknown kind.
 func (c Count) Cell() string {
@@ -255,7 +264,7 @@ func (t Totals) Phrase() string {
 		t.Acknowledged = Count{}
 		return words.When(t.Lost().Ranges > 0, t.Phrase()+" and ") + acknowledged
 	}
-	committed, unproven := t.Committed.Phrase("committed "), t.Unproven.Phrase("")+" that may have been committed"
+	committed, unproven := t.Committed.Phrase("committed "), t.Unproven.Phrase("")+t.Unproven.UnprovenClause()
 	switch {
 	case t.Unproven.Ranges == 0:
 		return committed

@@ -22,6 +22,18 @@ func TestHeadlinesCountUserRecords(t *testing.T) {
 	}
 }
 
+func TestAbortedRecordsAreNotSaidToBeCommitted(t *testing.T) {
+	for aborted, want := range map[int64]string{
+		2: "1 record that may have been committed",
+		3: "3 aborted records and 2 transaction markers that may have been fully replicated",
+	} {
+		loss := model.Loss{Committed: commitment.Unknown, Records: new(int64(5)), DataRecords: new(int64(3)), AbortedRecords: aborted}
+		if got := verdict.Total("t", []model.Loss{loss}).Phrase(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestEventIsOneBrokerAtAboutOneTime(t *testing.T) {
 	var events verdict.Events
 	for _, e := range []struct {

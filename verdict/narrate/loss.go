@@ -18,7 +18,7 @@ func LossHeadline(name string, x *model.Partition, part verdict.Part) string {
 	all := LostRanges(part.Losses)
 	records := part.Totals.Phrase() + " of " + name
 	if !part.Totals.HasProvedLoss() {
-		records = part.Totals.Unproven.Phrase("") + " of " + name + " that may have been committed"
+		records = part.Totals.Unproven.Phrase("") + " of " + name + part.Totals.Unproven.UnprovenClause()
 	}
 	switch {
 	case !slices.ContainsFunc(part.Losses, func(l model.Loss) bool { return l.To != nil || l.Cause != model.CauseLostDisks }):
@@ -59,16 +59,59 @@ func whereMissing(x *model.Partition, losses []model.Loss) string {
 	case damagedEverywhere:
 		return "damaged in every copy among these inputs"
 	case damaged:
-		return "damaged in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(losses)
+		return "damaged in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(x, losses)
 	case traces:
 		return "in no copy among these inputs"
 	}
-	return "not in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(losses)
+	return "not in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(x, losses)
 }
 
-// holdersProse names the brokers that have the records of several lost ranges. It returns "" if no copy has any,
+// holdersProse says where the records of several lost ranges still are. It returns "" if no copy has any,
 // or if a repair restores them, which repairableProse reports.
-func holdersProse(losses []model.Loss) string {
+func holdersProse(x *model.Partition, losses []model.Loss) string {
+	who := holdingBrokers(losses)
+	if who == "" {
+		return ""
+	}
+	return who + outsideLogs(x, losses)
+}
+
+// outsideLogs names the places of the lost records that a broker has, but not in its current log.
+func outsideLogs(x *model.Partition, losses []model.Loss) string {
+	var brokers []model.BrokerRef
+	var places []string
+	isAnyInLog := false
+	for _, l := range lists.Filter(losses, func(l model.Loss) bool { return l.Counts() }) {
+		for _, c := range l.Copies {
+			isInLog := func(other model.CopyRef) bool { return other.Broker == c.Broker && placeOutsideLog(x, other) == "" }
+			if slices.ContainsFunc(l.Copies, isInLog) {
+				isAnyInLog = true
+				continue
+			}
+			brokers = lists.AppendNew(brokers, c.Broker)
+			places = lists.AppendNew(places, placeOutsideLog(x, c))
+		}
+	}
+	switch {
+	case len(places) == 0:
+		return ""
+	case isAnyInLog:
+		return ". On " + Brokers(brokers) + ", some are only in " + words.List(places)
+	}
+	return ", but only in " + words.List(places)
+}
+
+// placeOutsideLog describes a copy that is not the current log of its broker, or returns "".
+func placeOutsideLog(x *model.Partition, ref model.CopyRef) string {
+	if ref.State != replica.Live && ref.State != model.RemoteState {
+		return StateFiles(ref.State)
+	}
+	isEarlier := slices.ContainsFunc(x.Copies, func(c *model.Copy) bool { return c.IsEarlier && c.Ref() == ref })
+	return words.When(isEarlier, "an earlier copy")
+}
+
+// holdingBrokers is holdersProse without the places.
+func holdingBrokers(losses []model.Loss) string {
 	var refs []model.BrokerRef
 	n, held, all := 0, 0, true
 	lacksFirst := false

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/replica"
 	"kafsck/verdict"
 	"kafsck/verdict/narrate"
 )
@@ -47,6 +48,25 @@ func TestUncommittedProseAgreesWithItsCount(t *testing.T) {
 		partition := &model.Partition{Losses: []model.Loss{loss}}
 		if got := narrate.UncommittedProse("t-0", partition); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want it to begin with %q", got, want)
+		}
+	}
+}
+
+func TestHeadlineSaysWhereRecordsAreIntact(t *testing.T) {
+	broker := model.BrokerRef{ID: 1, Name: "1", Known: true}
+	heldIn := func(from int64, state replica.State) model.Loss {
+		return model.Loss{From: &from, To: new(from + 1), Records: new(int64(1)), Basis: "copy", Committed: commitment.Yes, Cause: model.CauseDamage,
+			HeldBy: []model.BrokerRef{broker}, Copies: []model.CopyRef{{Broker: broker, State: state}}}
+	}
+	for want, states := range map[string][2]replica.State{
+		"Broker 1 has them intact":                                               {replica.Live, replica.Live},
+		"Broker 1 has them intact, but only in .deleted files":                   {replica.Deleted, replica.Deleted},
+		"Broker 1 has them intact. On broker 1, some are only in .deleted files": {replica.Live, replica.Deleted},
+	} {
+		losses := []model.Loss{heldIn(3, states[0]), heldIn(6, states[1])}
+		part := verdict.Part{Losses: losses, Totals: verdict.Total("t", losses)}
+		if got := narrate.LossHeadline("t-0", &model.Partition{Losses: losses}, part); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want it to end with %q", got, want)
 		}
 	}
 }
