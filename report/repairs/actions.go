@@ -2,6 +2,7 @@ package repairs
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -151,12 +152,22 @@ func warnings(p *plan.Plan) []string {
 	if len(warned) == 0 {
 		return nil
 	}
-	var others []string
-	for _, a := range warned[1:] {
-		others = append(others, a.Dir)
+	var dirs []string
+	for a := range lists.Pointers(warned) {
+		dirs = append(dirs, dirAmongRoots(p, a))
 	}
+	others := lists.WithoutRepeats(dirs)[1:]
 	likewise := words.When(len(others) > 0, " Likewise for "+words.Few(others, maxDirs)+".")
-	return page.Wrap("WARNING  ", warned[0].Dir+": "+warned[0].Warning+likewise)
+	return page.Wrap("WARNING  ", dirs[0]+": "+warned[0].Warning+likewise)
+}
+
+// dirAmongRoots names the directory of an action, with its broker's directory if the plan has several. It returns "" for an
+// action on a log directory itself.
+func dirAmongRoots(p *plan.Plan, a *plan.Action) string {
+	if a.Dir == "" || len(p.Roots) < 2 {
+		return a.Dir
+	}
+	return path.Join(planRoot(p, &a.Root), a.Dir)
 }
 
 // where names the directory of an action.

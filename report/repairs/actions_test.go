@@ -98,3 +98,14 @@ func TestActionIDs(t *testing.T) {
 		t.Error("the list was changed")
 	}
 }
+
+func TestCautionNamesEachReplicaOnce(t *testing.T) {
+	p := &plan.Plan{Roots: []plan.Root{{Name: "broker-1"}, {Name: "broker-2"}}}
+	for _, root := range []int{0, 0, 1, 1} {
+		p.Actions = append(p.Actions, plan.Action{Root: root, Dir: "t-0", Effects: []plan.Effect{{Kind: plan.UncleanStop}}})
+	}
+	const want = "caution broker-1/t-0: the broker's last stop then counts as unclean. Likewise for broker-2/t-0"
+	if got := strings.Fields(strings.Join(sideEffects(p, p.Actions), " ")); strings.Join(got, " ") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -184,7 +184,7 @@ func cautionsOf(p *plan.Plan, actions []plan.Action, rest string) []string {
 			said.Addf("%s: %s (%s)", a.Partition, earlier.transaction(&a, &a.Transactions[j]), a.ID)
 		}
 	}
-	return append(page.LabelRows("caution", said, maxCautions, rest), sideEffects(actions)...)
+	return append(page.LabelRows("caution", said, maxCautions, rest), sideEffects(p, actions)...)
 }
 
 // dropped says which bytes are not in the result, and where they are now. It lists at most limit pieces.

@@ -101,15 +101,15 @@ func (t *RepairPlan) didLines() (out page.Lines) {
 
 // sideEffects returns what some actions change for the broker and its clients, and their doubts. However many actions
 // there are, no kind of them is left out.
-func sideEffects(actions []plan.Action) (out page.Lines) {
+func sideEffects(p *plan.Plan, actions []plan.Action) (out page.Lines) {
 	type statement struct{ dir, text string }
 	var kinds lists.Groups[string, statement]
 	for a := range lists.Pointers(actions) {
 		if a.Caution != "" {
-			kinds.Add("caution of "+string(a.Kind), statement{a.Dir, a.Caution})
+			kinds.Add("caution of "+string(a.Kind), statement{dirAmongRoots(p, a), a.Caution})
 		}
 		if a.Reads != nil && slowsStart(a) {
-			kinds.Add("slow start", statement{a.Dir, readsProse(a)})
+			kinds.Add("slow start", statement{dirAmongRoots(p, a), readsProse(a)})
 		}
 		var effects lists.Groups[plan.EffectKind, plan.Effect]
 		for _, e := range a.Effects {
@@ -119,7 +119,7 @@ func sideEffects(actions []plan.Action) (out page.Lines) {
 			ofKind := *a
 			ofKind.Effects = list
 			for _, text := range ofKind.EffectsSaid() {
-				kinds.Add(string(kind), statement{a.Dir, text})
+				kinds.Add(string(kind), statement{dirAmongRoots(p, a), text})
 			}
 		}
 	}
@@ -128,12 +128,12 @@ func sideEffects(actions []plan.Action) (out page.Lines) {
 		for _, s := range list[1:] {
 			if s.dir == "" { // it names its logs itself
 				out.Row(2, "caution", s.text)
-			} else {
+			} else if s.dir != list[0].dir {
 				others = append(others, s.dir)
 			}
 		}
 		first := words.If(list[0].dir == "", "", list[0].dir+": ") + list[0].text
-		out.Row(2, "caution", first+words.When(len(others) > 0, ". Likewise for "+words.Few(others, maxDirs)))
+		out.Row(2, "caution", first+words.When(len(others) > 0, ". Likewise for "+words.Few(lists.WithoutRepeats(others), maxDirs)))
 	}
 	return out
 }
