@@ -146,10 +146,10 @@ func hunkOf(d *diff.Divergence, a, b *model.Copy) aligned.Hunk {
 	if d.Kind == diff.RecordLoss && d.Bad >= 0 { // the side without the records has their range too
 		sides[d.Bad].To = sides[d.Bad].From
 	}
-	text := fmt.Sprintf("%s has %s. %s has %s", words.Capital(a.Label()), narrate.SideText(&sides[0]), words.Capital(b.Label()), narrate.SideText(&sides[1]))
-	if sides[1].From >= sides[1].To {
-		text += " there"
+	has := func(c *model.Copy, side *diff.Side) string {
+		return words.Capital(c.Label()) + " has " + narrate.SideText(side) + words.When(side.From >= side.To, " there")
 	}
+	text := has(a, &sides[0]) + ". " + has(b, &sides[1])
 	if d.EqualFrom != nil {
 		text += fmt.Sprintf(". The logs are equal again from offset %d", *d.EqualFrom)
 	}

@@ -14,7 +14,7 @@ func TestOnlyOneSideHasAMissingKey(t *testing.T) {
 	for lacks, holder := range []string{"Broker 2", "Broker 1"} {
 		d := diff.Divergence{Kind: diff.RecordLoss, From: 7, To: 8, Bad: lacks, Sides: [2]diff.Side{{From: 7, To: 8}, {From: 7, To: 8}}}
 		text := hunkOf(&d, a, b).Text
-		if strings.Count(text, "offset 7") != 1 || !strings.Contains(text, holder+" has offset 7") {
+		if !strings.Contains(text, "has nothing there") || !strings.Contains(text, holder+" has offset 7") {
 			t.Errorf("got %q, want only %s to have offset 7", text, holder)
 		}
 	}
