@@ -67,7 +67,11 @@ func (l *Lookup) Of(ctx context.Context, r *segment.Record) (Facts, error) {
 	if f.Transaction == None {
 		return f, nil
 	}
-	state, err := l.states.Of(ctx, &block.Block{Base: h.BaseOffset, ProducerID: h.ProducerID})
+	b := block.Block{Base: h.BaseOffset, ProducerID: h.ProducerID}
+	if r.Frame.Damage != nil {
+		b.Flaws = block.BadCRC
+	}
+	state, err := l.states.Of(ctx, &b)
 	// The marker may be in the log after files that were set aside.
 	if err == nil && (state != Open || !l.states.log.State.IsSetAside()) {
 		f.Transaction = state

@@ -52,6 +52,7 @@ type States struct {
 	none     bool             // the log has no transactions
 
 	firstOpen map[int64]int64 // by producer id; see firstOfOpen
+	damaged   damagedBatch    // the last one that was looked up
 
 	// stopsEarly makes a load end soon after the marker that a lookup needs. lastMarker then says, by producer id, up to
 	// where the outcomes are loaded.
@@ -82,6 +83,16 @@ func NewStatesOnDemand(log *replica.Log, hanging func(producer, first int64) boo
 
 // Of returns the state of a transactional batch. An error means that a read failed.
 func (s *States) Of(ctx context.Context, b *block.Block) (TransactionState, error) {
+	state, err := s.ofTracked(ctx, b)
+	isInTrackedSpan := state == Aborted || state == Open || state == Hanging
+	if err != nil || isInTrackedSpan || b.Flaws&(block.BadCRC|block.Unreadable) == 0 {
+		return state, err
+	}
+	return s.ofDamaged(ctx, b)
+}
+
+// ofTracked looks a batch up in the transactions that the intact batches show. One that is in no span counts as committed.
+func (s *States) ofTracked(ctx context.Context, b *block.Block) (TransactionState, error) {
 	if s.none {
 		return None, nil
 	}
