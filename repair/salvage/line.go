@@ -86,7 +86,7 @@ const maxDamagedHeaders = 200_000
 // collectSources finds the copies that could be read, and reports whether there is one.
 func (w *partitionBuilder) collectSources() bool {
 	for _, c := range w.p.Copies {
-		if c.State == model.RemoteState || c.Log == nil && c.Err == nil {
+		if c.State == model.RemoteState || isKeptElsewhere(c) || c.Log == nil && c.Err == nil {
 			continue
 		}
 		entry := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
@@ -122,6 +122,7 @@ func (w *partitionBuilder) run() {
 	w.survey()
 	w.chooseReference()
 	w.addInputs()
+	defer w.noteKeptElsewhere()
 	if w.ref == nil {
 		w.keepAllBytes()
 		return
