@@ -203,7 +203,11 @@ func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, lastBase int64) {
 		lower(plan.LogStarts, w.end, w.end)
 	}
 	if !w.setsLine(plan.CleanerOffsets) {
-		lower(plan.CleanerOffsets, w.end, lastBase) // the cleaner never goes beyond the base of the last segment
+		limit := w.end
+		if active := assemble.ActiveBase(w.log); lastBase < active && active < w.end { // the segment that hid batches is gone
+			limit = lastBase
+		}
+		lower(plan.CleanerOffsets, limit, lastBase) // the cleaner never goes beyond the base of the last segment
 	}
 }
 

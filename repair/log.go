@@ -36,6 +36,9 @@ func (w *dirPlanner) repairLog() {
 	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })
 	oldest := lists.Filter(w.findingsIn(dir, finding.OldestSegmentRemoved), func(x *locatedFinding) bool { return check.Planned(x.Finding) })
 	list = append(list, oldest...)
+	if w.log.HidesBatches() {
+		list = append(list, w.findingsIn(dir, finding.StartUnsafe)...)
+	}
 	cut, asked := w.divergenceCut(), w.requestedCut()
 	if cut == nil {
 		cut = w.refetchCut()

@@ -74,6 +74,8 @@ func TestFilesBesideLog(t *testing.T) {
 		{"A log start at the log end is valid", []string{"10-19 20-29 logstart=30"}, checkpoints, ""},
 		{"The cleaner goes back to batches that were compacted at another time",
 			[]string{"0-9(deltas=0+9) | 10-19! 20-29 | 30-39 cleaner=30", "0-9(deltas=0+9) | 10-19(deltas=9) 20-29 | 30-39"}, checkpoints, "cleaner=10"},
+		{"The cleaner's line does not stay inside the segment that becomes the active one",
+			[]string{"0-9 | 10-19 20-29 |20 cleaner=20"}, checkpoints, "cleaner=10"},
 		{"A malformed recovery point file is written again, with the last segment of each log", []string{"[topic t-0] " + intact + " [file ../recovery-point-offset-checkpoint text=bad]"},
 			checkpoints, "write recovery-point: 0 1 t 0 30"},
 		{"Without file times, the segment before the active one is scanned unless the log is intact", []string{"[topic t-0] 0-9 | 10-19 20-29~ | 30-39 [file ../recovery-point-offset-checkpoint text=bad]"},

@@ -285,6 +285,13 @@ func (l *Log) wasCutAt(first epoch.Entry) bool {
 // Empty reports whether the log holds no batch.
 func (l *Log) Empty() bool { return l.Batches == 0 }
 
+// HidesBatches reports whether the active segment is empty and begins below the end of the batches before it. Kafka then
+// takes its base offset as the log end.
+func (l *Log) HidesBatches() bool {
+	n := len(l.Segments)
+	return n > 1 && l.Segments[n-1].Log.Size == 0 && l.Segments[n-1].BaseOffset < l.LogEndOffset
+}
+
 // LatestEpoch returns the highest leader epoch in the batches or in Credible, or -1. It includes an
 // epoch in which the leader has not written yet.
 func (l *Log) LatestEpoch() int32 { return l.Epochs().Known.Latest() }

@@ -8,7 +8,7 @@ var repairGroups = []group{
 		{"rebuild-timeindex", "Rebuilds the .timeindex of a segment from its .log."},
 		{"rebuild-txnindex", "Rebuilds the .txnindex of a segment from its .log."},
 		{"rebuild-snapshot", "Rebuilds a producer snapshot from the batches."},
-		{"cut-tail", "Removes a partly written batch or zeros from the end of a segment. No readable record is lost."},
+		{"cut-tail", "Removes a partly written batch or zeros from the end of a segment, or an empty segment that hides batches. No readable record is lost."},
 		{"truncate", "Removes all records from an offset on. It must be confirmed."},
 		{"quarantine-segment", "Moves damaged or duplicate parts of a segment to the backup. It must be confirmed if it loses records."},
 		{"take-from-sibling", "Replaces damaged or missing batches with those of another replica."},

@@ -41,7 +41,8 @@ func gradeByLoad(p *model.Partition, c *model.Copy, load check.Loader, list []fi
 	if c.State != replica.Live {
 		return gradeLeftover(p, c, load, list)
 	}
-	if slices.ContainsFunc(list, isDamage) || !slices.ContainsFunc(list, isUnusual) {
+	isOrdinary := !slices.ContainsFunc(list, isUnusual) && !c.Log.HidesBatches()
+	if slices.ContainsFunc(list, isDamage) || isOrdinary {
 		return list
 	}
 	loaded := load()

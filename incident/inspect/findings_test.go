@@ -29,6 +29,10 @@ func TestFindingsThatNeedSeveralCopies(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..6`,
 			nil},
+		{"An empty active segment below the log end is damage, because a start hides the batches above it", `
+			create 1
+			replica 1 e0:0..10 ; segment 5`,
+			found{finding.StartUnsafe: finding.Damage}},
 		{"A divergence without proof of commitment is a warning", unclean + `
 			replica 1 e0:0..10
 			replica 2 e0:0..5 e1:5..7`,

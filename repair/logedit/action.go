@@ -21,6 +21,7 @@ type remedy struct {
 
 var (
 	cutTail      = remedy{plan.CutTail, false, "removes %s after the last intact batch", ""}
+	dropHiding   = remedy{plan.CutTail, false, "removes %s, which has no batch", "a start would end the log at its base offset, and hide the later records of the segment before it"}
 	swapBatches  = remedy{plan.Reorder, false, "swaps the batches at %s", ""}
 	takeBatches  = remedy{plan.TakeRange, false, "%s", ""}
 	dropFiller   = remedy{plan.Quarantine, false, "removes %s", "those bytes hold no records"}
@@ -55,6 +56,10 @@ func (s *editor) describe() {
 		s.describeHole(h)
 		s.describeClaims(h)
 		s.describeDuplicates(h)
+	}
+	for _, seg := range s.hiding {
+		s.use(dropHiding, seg.Log.Name)
+		s.changedAt(seg.BaseOffset - 1) // its producer snapshot goes with it
 	}
 	for _, pair := range s.log.Swaps {
 		first, second := pair[0], pair[1]

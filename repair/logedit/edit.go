@@ -81,6 +81,8 @@ type editor struct {
 	segmentBytes int64 // the topic's limit for a segment
 	rolled       int64 // the base offset of the last segment that rollIfFull has begun
 
+	hiding []*logdir.Segment // segments without a batch that begin below the end of the last one; they are removed
+
 	lostValues  []replica.Span           // see LostValues
 	orphaned    []int64                  // see Orphans
 	emptied     []extent.Missing         // see extent.Past

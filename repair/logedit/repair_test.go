@@ -65,6 +65,8 @@ func TestEndOfLog(t *testing.T) {
 		{"Zeros at the end are cut without confirmation", []string{"0-9 10-19 zeros"}, outcome{kind: plan.CutTail, log: "0-9 10-19"}},
 		{"The last segment stays, empty, if its only batch is partly written", []string{"0-9 | 10-19~"}, outcome{kind: plan.CutTail, log: "0-9 |10"}},
 		{"An empty segment above the new end is removed, because it would hide the missing offsets", []string{"0-9 10-19~ |20"}, outcome{kind: plan.CutTail, log: "0-9"}},
+		{"An empty segment below the end is removed, because it would hide batches", []string{"0-9 10-19 |10"}, outcome{kind: plan.CutTail, log: "0-9 10-19"}},
+		{"So is one that has only zeros", []string{"0-9 10-19 |10 zeros"}, outcome{kind: plan.CutTail, log: "0-9 10-19"}},
 		{"A crash leaves no junk, so removing it needs confirmation", []string{"0-9 junk hw=10"}, outcome{kind: plan.Quarantine, log: "0-9", confirm: true}},
 		{"Junk below the high watermark loses the committed offsets", []string{"0-9 junk hw=30", intact}, outcome{plan.Quarantine, "0-9", "10-29[2]", true}},
 		{"A complete last batch that fails its CRC is a loss", []string{"0-9 10-19!"}, outcome{plan.Quarantine, "0-9", "10-19[]", true}},

@@ -120,6 +120,8 @@ func (s *editor) keepEmptySegments(layout *assemble.Layout) {
 		case i <= max(last, 0):
 			layout.At(seg.BaseOffset)
 		case s.Truncated: // Kafka too deletes the segments above a truncation
+		case s.last != nil && seg.BaseOffset < s.last.Next(): // a start would end the log there, and hide the batches above
+			s.hiding = append(s.hiding, seg)
 		case endIsLost && (last < 0 || s.last != nil && seg.BaseOffset > s.last.Next()): // it would raise the log end, and hide the lost offsets
 		default:
 			layout.At(seg.BaseOffset)
