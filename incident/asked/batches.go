@@ -53,7 +53,12 @@ func (c *comparison) emptiedSegment(ctx context.Context) *int64 {
 	}
 	empty = spans.Clip(empty, cleaned.From, cleaned.To)
 	isSettled := !isRunning(c.own) && !slices.ContainsFunc(log.Partition.Segments, isRenamed)
-	if len(empty) == 0 || bytes > smallFetch/2 || !isSettled {
+	// Most healthy compacted logs have an empty segment, so the sizes come first.
+	mayHaveMore := c.State.Log.Bytes == nil || *c.State.Log.Bytes > log.Bytes
+	if len(empty) == 0 || bytes > smallFetch/2 {
+		return nil
+	}
+	if !isSettled || !mayHaveMore {
 		return nil
 	}
 	cleaned.From = empty[0].From
