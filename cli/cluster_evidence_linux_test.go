@@ -134,3 +134,7 @@ func TestATieredReplicaNeedsItsRemoteEpochs(t *testing.T) {
 	b.Partitions["orders-1"].Settings.IsTiered = true
 	b.expect("verdict", 1, "lacks the epochs of offsets 0–133", "!DONE")
 }
+
+func TestAKilledSingleNodeNeedsNoFolder(t *testing.T) {
+	expectProse(t, "verdict --down 1", fixture.Unpack(t, "one-broker/single"), 2, "^UNDETERMINED", "1. Start broker 1. 2. Record the crash", "!--keep")
+}

@@ -119,7 +119,7 @@ func (r *runbook) startOnlyNode() {
 	hasOfferedBackup := r.keepProofOfLoss(unlessPutBack + "keep")
 	r.addStart(r.toStart, "%s %s.", words.If((lostRecords || lacksRecords) && !hasOfferedBackup, unlessPutBack+"start", "Start"), r.nodes(r.toStart))
 	r.adviseAfterLoss(lostRecords)
-	if r.hasCrashedHere() && !lostRecords {
+	if r.isDownAfterCrash() && !lostRecords {
 		r.recordOwnCrash()
 	}
 }

@@ -81,7 +81,7 @@ func (r *facts) needsWayBack(b model.BrokerRef) bool {
 		isPlain := r.hasPlainDirectoriesOf(b) && !r.FolderExists && r.Case.Closing == nil
 		isIdle := !r.Nodes.IsProvedRunning(b) && !r.Planned.hasWork()
 		isSimple := isPlain && (r.obstacles().Has(decision.Repair) || !r.mayLackMarker()) // only the closing check finds such a transaction
-		return (isDamaged || r.hasCrashedHere()) && isSimple && isIdle
+		return (isDamaged || r.isDownAfterCrash()) && isSimple && isIdle
 	}
 	awaitsStart := len(r.repairedBefore())+len(r.restart.Failed)+len(r.Down) > 0 || r.hasAnswer()
 	if r.obstacles().Has(decision.OwnMetadata) && !r.Metadata.OneDisk.IsEntire && !awaitsStart {
@@ -94,8 +94,10 @@ func (r *facts) needsWayBack(b model.BrokerRef) bool {
 	return r.isSick() || (isWanted && !r.isRunning(b))
 }
 
-// hasCrashedHere reports whether the inputs are a node's own directories, and a crash leaves a doubt about them.
-func (r *facts) hasCrashedHere() bool { return r.Case.Crashed > 0 && r.Metadata.OneDisk.IsWhole() }
+// isDownAfterCrash reports whether a crash leaves a doubt, and the node's own directories or the operator show that it is down.
+func (r *facts) isDownAfterCrash() bool {
+	return r.Case.Crashed > 0 && (r.Metadata.OneDisk.IsWhole() || len(r.Down) > 0)
+}
 
 // isSick reports whether the files of that broker need more than a start.
 func (r *facts) isSick() bool {
