@@ -64,6 +64,9 @@ func TestOldReleasesGetTheirOwnCommands(t *testing.T) {
 	if abort := r.list[0].Command; !strings.HasSuffix(abort, "--partition 0 --producer-id 7 --producer-epoch 3 --coordinator-epoch 0") {
 		t.Error(abort)
 	}
+	if text := r.list[0].Text; !strings.Contains(text, "Take the tool from Kafka 3.0 or later.") {
+		t.Error(text)
+	}
 }
 
 // afterPowerCut returns a runbook whose plan leaves a hanging transaction and a reset in each partition.

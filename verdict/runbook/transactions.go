@@ -98,11 +98,13 @@ func abortSteps(open []plan.CrashTxn, v broker.Version, txns string) (list steps
 			}
 			continue
 		}
-		s := addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.%s",
-			place, words.Count(t.Records, "record", "records"), words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later."))
-		if t.Records == 0 {
-			s.Text = "Abort the transaction in " + place + ", which has no marker. The log has none of its records. If the command finds no open transaction, go on."
+		effect := "which has no marker. No readable record of it was found."
+		if t.Records > 0 {
+			effect = "which the coordinator no longer knows. The partition has no commit for it, so this hides its " +
+				words.Count(t.Records, "record", "records") + " from read_committed consumers."
 		}
+		s := addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, %s If the command finds no open transaction, go on.%s",
+			place, effect, words.If(kafkacmd.TransactionsTool.In(v), "", " Take the tool from Kafka 3.0 or later."))
 		s.Command = abort
 		if t.Outcome != "" && t.Outcome != string(transactions.Aborted) { // the plan has called it unknown
 			s.Text += " Either it never committed, or its commit was lost."
