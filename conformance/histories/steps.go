@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -135,7 +136,7 @@ func (o *operator) answerOnDeletion(s step) string {
 	last, _ := strconv.ParseInt(m[1], 10, 64) // it has only digits
 	isWanted := func(r historytest.Record) bool { return r.OnLeader && r.Offset <= last && !r.Deleted }
 	if slices.ContainsFunc(o.history.Truth.Partition(m[2]).Records, isWanted) {
-		return s.offers("--only")
+		return cmp.Or(s.offers("--only"), s.offers("--confirm"))
 	}
 	return s.offers("--freed")
 }

@@ -39,6 +39,9 @@ func (r *runbook) chooseStart(f *finding.Finding) {
 		words.Offsets(f.At.From, f.At.To), f.At.Partition, narrate.Brokers(broker))
 	flags := slices.Concat([]string{"--only", string(plan.FixLine), "--out", r.Out(planFile)}, r.progressFlags())
 	lower := r.alternative("If not, plan a lower start for the stopped broker:", task.Plan, flags...)
+	if r.hasAnswer() { // repair plan does not ask the cluster, which alone shows the earlier start
+		lower = steps.Alternative{Text: "If not, lower the start of the stopped broker:", Command: r.goOn("repair", "--confirm", string(plan.FixLine))}
+	}
 	if f.Unrepairable {
 		lower = steps.Alternative{Text: "If not, stop both brokers, replace that directory by a copy of the one that has those offsets, keep the old one, and run this again:", Command: r.Again(""), Repeats: true}
 	}
