@@ -22,6 +22,9 @@ func TestFindingsThatNeedSeveralCopies(t *testing.T) {
 		strayDir  = "topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw dir=t-0.0123456789abcdef0123456789abcdef-stray ; segment 0 ; "
 		deleteDir = "topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw dir=t-0.0123456789abcdef0123456789abcdef-delete ; segment 0 ; "
 		secondDir = "broker 1 dir=broker-1b ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; "
+
+		movedAway   = "create 2,1\nchange replicas=2 isr=2\n"
+		onlyDeleted = "broker 1 ; " + deleteDir
 	)
 	scenario.Rules[found]{
 		{"A follower that lags is no finding", `
@@ -93,6 +96,10 @@ func TestFindingsThatNeedSeveralCopies(t *testing.T) {
 			found{finding.LeftoverDirectory: finding.Loss}},
 		{"It is a note if another replica reaches as far", "replica 1 e0:0..5 ; " + deleteDir + "records e0:0..6 ; replica 2 e0:0..6",
 			found{finding.LeftoverDirectory: finding.Note}},
+		{"It is a note on a broker that a reassignment adds again", movedAway + "change replicas=1,2 adding=1\nreplica 2 e0:0..6 ; " + onlyDeleted + "records e0:0..6",
+			found{finding.LeftoverDirectory: finding.Note}},
+		{"It is a warning there if no replica has all its records", movedAway + "change replicas=1,2 adding=1\nreplica 2 e0:0..5 ; " + onlyDeleted + "records e0:0..6",
+			found{finding.LeftoverDirectory: finding.Warning}},
 	}.Check(t, incident.Options{Tell: true}, func(p *model.Partition) found {
 		all := found{}
 		for _, f := range p.Findings {

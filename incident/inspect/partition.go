@@ -234,7 +234,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 		addEvidence(p, describeCopy(c))
 		return
 	}
-	if live == nil && isAssigned(p, c) {
+	if live == nil && isAssigned(p, c) && !isLeftByEarlierAssignment(p, c) {
 		addFinding(p, finding.LeftoverDirectory, finding.Warning, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the cluster metadata assigns this partition to broker %s, but the broker has only a %s directory for it", c.Broker.Name, c.State),
 			"On start, the broker creates an empty directory and fetches everything again. "+
@@ -268,6 +268,15 @@ func reachesFurthest(p *model.Partition, end int64) bool {
 func isAssigned(p *model.Partition, c *model.Copy) bool {
 	last := p.Metadata.Last()
 	return last != nil && p.Metadata.Topic != nil && !p.Metadata.Removed && c.Broker.Known && p.TopicID != "" && slices.Contains(last.Replicas, c.Broker.ID)
+}
+
+// isLeftByEarlierAssignment reports whether a reassignment gives a partition back to a broker that has only its old -delete
+// directory, and whether a current replica has all of that log.
+func isLeftByEarlierAssignment(p *model.Partition, c *model.Copy) bool {
+	hasAll := func(o *model.Copy) bool {
+		return o.Log.LogEndOffset >= c.Log.LogEndOffset && !c.Log.DivergesFrom(o.Log)
+	}
+	return c.State == replica.Delete && c.Broker.In(p.Metadata.Last().Adding) && slices.ContainsFunc(p.ReadableLive(), hasAll)
 }
 
 // describeCopy says what a directory holds.

@@ -104,7 +104,8 @@ func (b *builder) setBroker(id int32, tag byte, value int8) {
 }
 
 var partitionTags = map[string]byte{
-	"isr": logtest.TagISR, "leader": logtest.TagLeader, "replicas": logtest.TagReplicas, "elr": logtest.TagELR, "last": logtest.TagLastKnownELR,
+	"isr": logtest.TagISR, "leader": logtest.TagLeader, "replicas": logtest.TagReplicas, "adding": logtest.TagAdding,
+	"elr": logtest.TagELR, "last": logtest.TagLastKnownELR,
 }
 
 func (b *builder) change(options []string) {

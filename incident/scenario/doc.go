@@ -15,7 +15,7 @@
 //	create 1,2,3 [elr] [SETTING=VALUE …]   The first broker leads in epoch 0, and all are in sync. elr turns on ELR.
 //	leader N|none [isr=…] [elr=…] [last=…] The next epoch begins. It is unclean unless N was in the ISR or ELR.
 //	change [isr=…] [elr=…] [last=…]        The members change within the epoch. last is the last known leader.
-//	change replicas=… [isr=…]              A reassignment changes the replicas.
+//	change replicas=… [isr=…] [adding=…]   A reassignment changes the replicas.
 //	fence N, unfence N                     The broker's session ends, or the same process comes back.
 //	stop N, start N                        The broker shuts down in a controlled way, or a new process starts.
 //	delete                                 The topic is deleted. "create" can then create it again, with a new id.

@@ -26,6 +26,7 @@ const (
 	TagISR          = 0
 	TagLeader       = 1
 	TagReplicas     = 2
+	TagAdding       = 4
 	TagELR          = 6
 	TagLastKnownELR = 7
 )
