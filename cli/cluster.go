@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/pflag"
 
@@ -147,8 +146,7 @@ func questionAbout(cl *model.Cluster, b *logdir.Broker) *restorecall.Question {
 			}
 		}
 	}
-	isLocked := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live })
-	q.AwaitsSession = !isLocked && !verdict.IsNeededForQuorum(cl, b)
+	q.AwaitsSession = !b.IsLocked() && !verdict.IsNeededForQuorum(cl, b)
 	return q
 }
 

@@ -175,6 +175,11 @@ type Broker struct {
 	Later *Broker `cbor:"-"`
 }
 
+// IsLocked reports whether a process holds the lock of one of the broker's log directories.
+func (b *Broker) IsLocked() bool {
+	return slices.ContainsFunc(b.Dirs, func(d *LogDir) bool { return d.Live })
+}
+
 // String is the id, else the name.
 func (b *Broker) String() string {
 	if b.IDKnown {

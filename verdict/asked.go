@@ -41,7 +41,7 @@ func askedOf(cl *model.Cluster) (a Asked) {
 	b := cl.Broker(s.Broker)
 	a.Survey = s
 	a.Broker = cl.BrokerRefs[b]
-	a.IsLocked = slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live })
+	a.IsLocked = b.IsLocked()
 	a.HasOtherDisks = incident.HasOtherDisks(cl, b)
 	a.NotOnDisk = notOnDisk(s, b)
 	if a.IsLocked && s.IsUp(b.ID) {

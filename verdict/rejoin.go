@@ -83,9 +83,11 @@ func SetLastStart(x *OneDisk, ends model.KeptEnds) {
 // IsDownOnOwnDisks reports whether the cluster misses its one broker among the inputs, and those are its own unlocked directories.
 // A copy of them could be from any moment.
 func IsDownOnOwnDisks(cl *model.Cluster, b *logdir.Broker) bool {
-	isLocked := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live })
+	if b.IsLocked() || cl.Survey.IsUp(b.ID) {
+		return false
+	}
 	disk := oneDiskOf(cl)
-	return !isLocked && !cl.Survey.IsUp(b.ID) && disk.IsWhole()
+	return disk.IsWhole()
 }
 
 func oneDiskOf(cl *model.Cluster) (x OneDisk) {

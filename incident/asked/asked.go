@@ -143,7 +143,7 @@ func (c *comparison) outcome() model.Outcome {
 // isRunning looks at all log directories, because a broker unlocks one that it takes offline.
 func isRunning(c *model.Copy) bool {
 	dir := c.Log.Partition.LogDir
-	return dir.Live || (dir.Broker != nil && slices.ContainsFunc(dir.Broker.Dirs, func(d *logdir.LogDir) bool { return d.Live }))
+	return dir.Live || (dir.Broker != nil && dir.Broker.IsLocked())
 }
 
 // neverFetches reports whether a log with another topic id blocks its partition. Only KRaft sets it aside. With ZooKeeper, the

@@ -90,7 +90,7 @@ func withStatements(w copywindow.Window, cl *model.Cluster, b *logdir.Broker, o 
 	named := func(ids []int32) bool { return b.IDKnown && slices.Contains(ids, b.ID) }
 	proved := w.State == copywindow.Running || copywindow.SeenRunning(b)
 	switch {
-	case slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }):
+	case b.IsLocked():
 		// Until it gets new records, a broker's files look as they did before its start.
 		serves := b.IDKnown && model.IsRunning(cl, b.ID) && !w.LostPower
 		if serves && w.State == copywindow.Stopped {

@@ -106,8 +106,7 @@ func placeOutsideLog(x *model.Partition, ref model.CopyRef) string {
 	if ref.State != replica.Live && ref.State != model.RemoteState {
 		return StateFiles(ref.State)
 	}
-	isEarlier := slices.ContainsFunc(x.Copies, func(c *model.Copy) bool { return c.IsEarlier && c.Ref() == ref })
-	return words.When(isEarlier, "an earlier copy")
+	return words.When(model.EarlierCopy(x, ref) != nil, "an earlier copy")
 }
 
 // holdingBrokers is holdersProse without the places.

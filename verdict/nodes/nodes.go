@@ -94,7 +94,7 @@ func rowOf(cl *model.Cluster, b *logdir.Broker) Node {
 	// Rebuilt metadata have no broker that a controller could fence.
 	canBeFenced := (cl.State == nil || len(cl.State.Brokers) > 0) && slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController)
 	switch {
-	case slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }):
+	case b.IsLocked():
 		n.Source = Lock
 	case w.Confirmed:
 		n.Source = Operator
