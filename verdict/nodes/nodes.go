@@ -168,6 +168,11 @@ func (t Table) SeemsToServe(b model.BrokerRef) bool {
 	}), b)
 }
 
+// MayServe is like SeemsToServe, but includes a broker of which the files show only that no controller has fenced it.
+func (t Table) MayServe(b model.BrokerRef) bool {
+	return t.SeemsToServe(b) || slices.Contains(t.Where(func(n Node) bool { return n.Source == NoFencing }), b)
+}
+
 // Locked returns the nodes that run on their directories among the inputs.
 func (t Table) Locked() []model.BrokerRef {
 	return t.Where(func(n Node) bool { return n.Source == Lock })

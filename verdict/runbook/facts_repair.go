@@ -164,7 +164,8 @@ func (r *facts) repairedBefore() (nodes []model.BrokerRef) {
 	if r.check() != nil {
 		return nil
 	}
-	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.Nodes.SeemsToServe)
+	// --freed also answers a question about a running broker's log start, and a full disk would have had its broker fenced.
+	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.Nodes.MayServe)
 	for _, x := range r.Case.Disks.Full {
 		if x.Freed {
 			nodes = verdict.Union(nodes, verdict.BrokerNamed(x.Broker)...)
