@@ -108,11 +108,11 @@ func filesView(p *logdir.Partition) ([]Source, error) {
 		from, to := int64(math.MaxInt64), int64(math.MinInt64)
 		bases := map[int64]bool{}
 		for _, s := range swaps {
-			next, err := probedEnd(s)
+			end, err := probedEnd(s)
 			if err != nil {
 				return nil, err
 			}
-			from, to = min(from, s.BaseOffset), max(to, next)
+			from, to = min(from, s.BaseOffset), max(to, end.offset)
 			bases[s.BaseOffset] = true
 		}
 		for _, s := range plain {
@@ -155,33 +155,33 @@ func (l *Log) WithoutOverlappingSegment() (src Source, found bool) {
 	return src, false
 }
 
-// chain divides segments that were set aside into logs without overlaps. The cleaner can leave several generations
-// of the same offsets.
+// chain divides segments that were set aside into logs without overlaps. The cleaner can leave several generations of the same
+// offsets, and a truncation leaves segments of an older epoch between them.
 func chain(segs []*logdir.Segment) ([][]*logdir.Segment, error) {
 	sortSegments(segs)
+	if len(segs) == 1 {
+		return [][]*logdir.Segment{segs}, nil
+	}
 	var chains [][]*logdir.Segment
-	var ends []int64
-next:
+	var ends []segmentEnd
 	for _, s := range segs {
-		end := s.BaseOffset
-		if len(segs) > 1 {
-			next, err := probedEnd(s) // so that a quick run does not read the entire segment
-			if err == nil && next == s.BaseOffset {
-				next, err = nextOffset(s)
-			}
-			if err != nil {
-				return nil, err
-			}
-			end = next
+		end, err := probedEnd(s) // so that a quick run does not read the entire segment
+		if err == nil && end.offset == s.BaseOffset {
+			end, err = endFrom(s, 0)
 		}
-		for i := range chains {
-			if ends[i] <= s.BaseOffset {
-				chains[i] = append(chains[i], s)
-				ends[i] = end
-				continue next
-			}
+		if err != nil {
+			return nil, err
 		}
-		chains, ends = append(chains, []*logdir.Segment{s}), append(ends, end)
+		at := slices.IndexFunc(ends, func(before segmentEnd) bool {
+			return before.offset <= s.BaseOffset && (before.epoch <= end.epoch || end.epoch < 0)
+		})
+		if at < 0 {
+			at = len(chains)
+			chains = append(chains, nil)
+			ends = append(ends, end)
+		}
+		chains[at] = append(chains[at], s)
+		ends[at] = end
 	}
 	return chains, nil
 }
@@ -212,10 +212,18 @@ func sortSegments(segs []*logdir.Segment) {
 	})
 }
 
-// probedEnd returns the end offset of a .swap segment as a starting broker computes it
+// segmentEnd is the offset after the last batch of a segment, and the leader epoch of that batch. Without a batch, those are the
+// base offset and -1.
+type segmentEnd struct {
+	offset int64
+	epoch  int32
+}
+
+// probedEnd returns the end of a .swap segment as a starting broker computes it
 // (LogSegment.readNextOffset). The broker reads from the last index entry on. If it finds no batch there, as in a
 // truncated .log, it uses the base offset.
-func probedEnd(s *logdir.Segment) (int64, error) {
+func probedEnd(s *logdir.Segment) (segmentEnd, error) {
+	empty := segmentEnd{s.BaseOffset, -1}
 	at, offset := int64(0), s.BaseOffset
 	if s.Index != nil && s.Index.Size >= segment.IndexEntrySize {
 		err := readfile.With(s.Index, func(r rofs.File) error {
@@ -229,31 +237,31 @@ func probedEnd(s *logdir.Segment) (int64, error) {
 			return nil
 		})
 		if err != nil {
-			return 0, err
+			return empty, err
 		}
 	}
 	if at < 0 || at >= s.Log.Size {
-		return s.BaseOffset, nil
+		return empty, nil
 	}
 	end, err := endFrom(s, at)
-	if err == nil && end <= offset {
-		end = s.BaseOffset
+	if err == nil && end.offset <= offset {
+		end = empty
 	}
 	return end, err
 }
 
-// nextOffset returns the offset after the last batch of a segment, or the base offset if it has no batch.
-func nextOffset(s *logdir.Segment) (int64, error) { return endFrom(s, 0) }
-
-// endFrom is like nextOffset, but reads only from a position on.
-func endFrom(s *logdir.Segment, position int64) (int64, error) {
-	end := s.BaseOffset
+// endFrom returns the end of a segment, which it reads from a position on.
+func endFrom(s *logdir.Segment, position int64) (segmentEnd, error) {
+	end := segmentEnd{s.BaseOffset, -1}
 	for frame, err := range s.Log.Frames(segment.ScanOptions{From: position, NextOffset: -1}) {
 		if err != nil {
-			return 0, err
+			return end, err
 		}
-		if next, intact := nextOf(frame); intact {
-			end = max(end, next)
+		if next, intact := nextOf(frame); intact && next > end.offset {
+			end.offset = next
+			if frame.Kind == segment.Batch {
+				end.epoch = frame.Batch.PartitionLeaderEpoch
+			}
 		}
 	}
 	return end, nil
