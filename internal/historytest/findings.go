@@ -100,9 +100,11 @@ func hasUndoneDeletion(p *Partition, b Broker) bool {
 	return slices.ContainsFunc(b.Stored, func(i int) bool { return p.Records[i].Deleted && p.Records[i].Offset >= b.Start })
 }
 
-// hasDeletedAboveStart is hasUndoneDeletion for records that may be only in the remote tier.
+// hasDeletedAboveStart is hasUndoneDeletion for records that may be only in the remote tier. A leader that is down begins at its
+// checkpoint, which may be from before the deletion.
 func hasDeletedAboveStart(p *Partition, b Broker) bool {
-	return slices.ContainsFunc(p.Records, func(r Record) bool { return r.Deleted && r.Offset >= b.Start })
+	mayBeginEarlier := !p.Serving && hasDeletedRecords(p, b)
+	return mayBeginEarlier || slices.ContainsFunc(p.Records, func(r Record) bool { return r.Deleted && r.Offset >= b.Start })
 }
 
 // beginsApart reports whether some replica serves a record below the start of the one that a finding names.
