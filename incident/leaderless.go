@@ -53,7 +53,7 @@ func leaderless(cl *model.Cluster, selects func(topic string, partition int32) b
 			// The last known leader may run, and still wait for the ELR to become empty.
 			down := lists.Without(last.LastKnownELR, func(id int32) bool { return model.IsRunning(cl, id) })
 			hasLostDisk := func(broker int32) bool { return runsWithoutDisk(cl, p.Changes, broker) }
-			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = lists.Without(slices.Concat(last.ISR, last.ELR, down), hasLostDisk)
+			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = lists.Without(model.StillAssigned(slices.Concat(last.ISR, last.ELR, down), last.Replicas), hasLostDisk)
 		}
 	}
 	return awaited

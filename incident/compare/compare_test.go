@@ -117,6 +117,14 @@ func TestWhoLeads(t *testing.T) {
 	})
 }
 
+func TestWhoIsEligible(t *testing.T) {
+	const outage = "create 1,2,3 elr\nleader none isr= elr=1,2,3\n"
+	scenario.Rules[[]int32]{
+		{"Without an ISR, the ELR is eligible", outage + "replica 1 e0:0..5", []int32{1, 2, 3}},
+		{"A member that a reassignment has removed is not", outage + "change replicas=1,3\nreplica 1 e0:0..5", []int32{1, 3}},
+	}.Check(t, incident.Options{}, func(p *model.Partition) []int32 { return p.Ruling.Eligible })
+}
+
 func TestWhereReplicasDiffer(t *testing.T) {
 	type difference struct {
 		A, B     int32

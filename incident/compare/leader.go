@@ -111,7 +111,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	}
 	r.Eligible = slices.Clone(last.ISR)
 	if len(r.Eligible) == 0 {
-		r.Eligible = slices.Clone(last.ELR)
+		r.Eligible = model.StillAssigned(last.ELR, last.Replicas)
 	}
 	r.Basis = model.LeaderByMetadata
 	if len(last.ISR) == 1 && len(p.Cluster.State.Brokers) == 0 && p.Cluster.IsFromRebuild(last) {

@@ -270,7 +270,7 @@ func (l *Leadership) Electable() []int32 {
 	case len(l.ISR) > 0:
 		return l.ISR
 	}
-	return l.ELR
+	return StillAssigned(l.ELR, l.Replicas)
 }
 
 // Ahead returns the replicas that come before a broker in the assignment. An unclean election chooses the first one
@@ -313,3 +313,8 @@ func (c *Candidacy) Harmless() bool {
 
 // StartsEmpty reports whether the broker's disk is among the inputs, and lacks the replica.
 func (a AbsentReplica) StartsEmpty() bool { return a.HasDisk && !a.Unread }
+
+// StillAssigned leaves out the brokers that a reassignment has removed. Kafka keeps them in the ELR, but cannot elect them.
+func StillAssigned(brokers, replicas []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return !slices.Contains(replicas, id) })
+}

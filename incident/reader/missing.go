@@ -52,8 +52,7 @@ func mayEmptyOthers(p *model.Partition, c *model.Copy, existing []*model.Copy) b
 	if last == nil || isOnOtherDisk(last, c) {
 		return false
 	}
-	// A broker that a reassignment has removed stays in the ELR, but cannot be elected.
-	mayBeElected := last.Leader < 0 && c.Broker.In(last.Replicas) && c.Broker.In(slices.Concat(last.ISR, last.ELR, last.LastKnownELR))
+	mayBeElected := last.Leader < 0 && c.Broker.In(model.StillAssigned(slices.Concat(last.ISR, last.ELR, last.LastKnownELR), last.Replicas))
 	return mayBeElected || (c.Broker.Is(last.Leader) && len(last.ISR) == 1)
 }
 
