@@ -303,6 +303,9 @@ func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
 		if strings.Contains(s.Text, "from the longest replica") {
 			return rest, o.copyLongestReplicas(brokers)
 		}
+		if m := asksOnDeletion.FindStringSubmatch(s.Text); m != nil { // choose has found no command for it
+			return []step{o.again()}, o.replaceByLeaders(m[2], brokers[0])
+		}
 		if m := repeatsDeletion.FindStringSubmatch(s.Text); m != nil {
 			return rest, errors.Join(o.deleteRecords(fmt.Sprintf(`{"partitions":[{"topic":%q,"offset":%s}]}`, m[1], m[2])), o.play("wait 65"))
 		}
@@ -333,6 +336,26 @@ func (o *operator) copyLongestReplicas(brokers []int) error {
 				return err
 			}
 		}
+	}
+	return o.copyAsAsked(step{}, nil)
+}
+
+// replaceByLeaders stops a broker and the leader of a partition, gives that broker a copy of the leader's directory, and takes new evidence.
+func (o *operator) replaceByLeaders(name string, id int) error {
+	truth, err := o.truth()
+	if err != nil {
+		return err
+	}
+	p := truth.Partition(name)
+	if p.Leader == id {
+		return errUndecided
+	}
+	if err := o.play("stop "+joinIDs([]int{id, p.Leader}), "wait 12"); err != nil {
+		return err
+	}
+	own := filepath.Join(o.disks, p.Brokers[id-1].Dir)
+	if err := errors.Join(os.RemoveAll(own), copyTree(filepath.Join(o.disks, p.Brokers[p.Leader-1].Dir), own)); err != nil {
+		return err
 	}
 	return o.copyAsAsked(step{}, nil)
 }
