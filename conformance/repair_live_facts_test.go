@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -46,7 +47,8 @@ func (r *liveRun) facts() {
 func (r *liveRun) findTopics() {
 	r.t.Helper()
 	for _, n := range r.cluster.nodes {
-		code, text := run(r.kafsck, "check", "--json", "--level", "records", r.folder(n.id))
+		// One broker's files cannot show why a case lacks its oldest segment.
+		code, text := run(r.kafsck, "check", "--json", "--level", "records", "--freed", strconv.Itoa(n.id), r.folder(n.id))
 		if code > 1 {
 			r.t.Fatalf("kafsck check: exit code %d: %s", code, text)
 		}
