@@ -26,7 +26,7 @@ type step struct {
 	}
 }
 
-type alternative struct{ Command string }
+type alternative struct{ Text, Command string }
 
 // offers returns the alternative whose command has a flag, or "".
 func (s step) offers(flag string) string {
@@ -304,6 +304,9 @@ func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
 			return rest, o.copyLongestReplicas(brokers)
 		}
 		if m := asksOnDeletion.FindStringSubmatch(s.Text); m != nil { // choose has found no command for it
+			if !strings.Contains(s.Instead[0].Text, "replace that directory") {
+				return o.stopFirst(s, brokers)
+			}
 			return []step{o.again()}, o.replaceByLeaders(m[2], brokers[0])
 		}
 		if m := repeatsDeletion.FindStringSubmatch(s.Text); m != nil {

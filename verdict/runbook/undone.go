@@ -37,18 +37,25 @@ func (r *runbook) chooseStart(f *finding.Finding) {
 	broker := verdict.BrokerNamed(f.At.Broker)
 	s := r.add(steps.Manual, "choose the log start", broker, "Find out whether a client had deleted %s of %s. They go on all replicas once %s leads.",
 		words.Offsets(f.At.From, f.At.To), f.At.Partition, narrate.Brokers(broker))
-	flags := slices.Concat([]string{"--only", string(plan.FixLine), "--out", r.Out(planFile)}, r.progressFlags())
-	lower := r.alternative("If not, plan a lower start for the stopped broker:", task.Plan, flags...)
-	if r.hasAnswer() { // repair plan does not ask the cluster, which alone shows the earlier start
-		lower = steps.Alternative{Text: "If not, lower the start of the stopped broker:", Command: r.goOn("repair", "--confirm", string(plan.FixLine))}
-	}
-	if f.Unrepairable {
-		lower = steps.Alternative{Text: "If not, stop both brokers, replace that directory by a copy of the one that has those offsets, keep the old one, and run this again:", Command: r.Again(""), Repeats: true}
-	}
 	name, _ := logdir.ParseDirName(f.At.Partition) // replicas are compared only under the names that Kafka gives them
 	s.Instead = []steps.Alternative{
-		lower,
+		r.lowerStart(f),
 		r.alternative("If so, get the remaining steps:", task.Verdict, "--freed", f.At.Broker),
 		{Text: "And once the brokers run, repeat the deletion:", Command: kafkacmd.DeleteRecords(r.restart.Release, []kafkacmd.LogStart{{Topic: name.Topic, Partition: name.Partition, Offset: f.At.To}})},
 	}
+}
+
+// lowerStart is the remedy for a later start that no client has asked for.
+func (r *runbook) lowerStart(f *finding.Finding) steps.Alternative {
+	broker := verdict.BrokerNamed(f.At.Broker)
+	switch {
+	case f.Unrepairable:
+		return steps.Alternative{Text: "If not, stop both brokers, replace that directory by a copy of the one that has those offsets, keep the old one, and run this again:", Command: r.Again(""), Repeats: true}
+	case slices.ContainsFunc(broker, r.Nodes.HasProcess):
+		return r.onceRenewed("If not, stop " + narrate.Brokers(broker) + ", so that its start can be lowered.")
+	case r.hasAnswer(): // repair plan does not ask the cluster, which alone shows the earlier start
+		return steps.Alternative{Text: "If not, lower the start of the stopped broker:", Command: r.goOn("repair", "--confirm", string(plan.FixLine))}
+	}
+	flags := slices.Concat([]string{"--only", string(plan.FixLine), "--out", r.Out(planFile)}, r.progressFlags())
+	return r.alternative("If not, plan a lower start for the stopped broker:", task.Plan, flags...)
 }
