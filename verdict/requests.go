@@ -7,6 +7,7 @@ import (
 
 	"kafsck/format/bundle"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/verdict/keep"
 	"kafsck/verdict/supplement"
 )
@@ -129,11 +130,13 @@ func findVisits(p *model.Partition, f *model.Facts) {
 	add := func(c *model.Copy, v model.Visit) {
 		v.Broker = c.Broker
 		f.Visits = withVisit(f.Visits, v)
-		f.BundleFolder = filepath.Base(filepath.Dir(c.Log.Partition.Collected.LogDir.Bundle.Path))
 	}
-	if !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.FromBundle() }) {
+	bundled, found := lists.Find(p.Copies, func(c *model.Copy) bool { return c.Readable() && c.Log.FromBundle() })
+	if !found {
 		return
 	}
+	// The closing check can ask for records although no partition needs a visit.
+	f.BundleFolder = filepath.Base(filepath.Dir(bundled.Log.Partition.Collected.LogDir.Bundle.Path))
 	f.NeedsMarkers = len(supplement.TransactionsCutAt(p)) > 0
 	if c := supplement.WithOlderMarkers(p); c != nil {
 		f.WithOlderMarkers = []model.BrokerRef{c.Broker}
