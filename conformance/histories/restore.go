@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 
 	"kafsck/format/incidentdir"
 	"kafsck/internal/historytest"
@@ -77,6 +78,9 @@ func (o *operator) restoreExport(file string) error {
 	}
 	var lines []receipt.Partition
 	for _, lost := range x.partitions {
+		if strings.HasPrefix(lost.Partition, "__remote_log_metadata-") { // Its broker is outside the script.
+			continue
+		}
 		line, err := o.restorePartition(x, lost)
 		if err != nil {
 			return err
