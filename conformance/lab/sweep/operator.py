@@ -38,6 +38,13 @@ class Operator:
             raise DeadEnd(f"exit code {done.returncode} without a step: {done.stderr.strip()}")
         return steps
 
+    def keep_proof(self, command: str) -> None:
+        """Runs kafsck prestart, which prints no steps and always exits with 0."""
+        self.taken.append(command)
+        subprocess.run([str(self.kafsck), *shlex.split(command.replace("LOGDIR", "data"))[1:]], cwd=self.desk, capture_output=True, check=True)
+        if not any(Path(self.desk, "data").glob("prestart-*.kafsck")):
+            raise DeadEnd("prestart has kept nothing")
+
     def write_identity(self, text: str) -> None:
         self.taken.append("(write meta.properties)")
         lines = [*re.findall(r"(?:version|node\.id|directory\.id)=[-\w]+", text), f"cluster.id={NEW_CLUSTER_ID}"]
@@ -50,7 +57,9 @@ class Operator:
             step = steps.pop(0)
             if step["kind"] == "start":
                 return
-            if (step["command"] or "").startswith("kafsck "):
+            if (step["command"] or "").startswith("kafsck prestart "):
+                self.keep_proof(step["command"])
+            elif (step["command"] or "").startswith("kafsck "):
                 in_place = [other["command"] for other in step["instead"] if "--in-place" in other["command"]]
                 steps = self.run([*in_place, step["command"]][0])
             elif step["text"].startswith("For meta-properties-"):
