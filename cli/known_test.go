@@ -85,7 +85,7 @@ func TestKnownOnLaterCopies(t *testing.T) {
 	}
 	if fixture.Exhaustive() {
 		busy := fixture.Unpack(t, "busy")
-		cases = append(cases, [2][]string{{busy + "/incident"}, {busy + "/healed"}}, [2][]string{{election + "/incident"}, {election + "/incident"}})
+		cases = append(cases, [2][]string{{busy + "/incident"}, {busy + "/healed"}}, [2][]string{{election + "/incident"}, {election + "/incident", "--running=2,3"}})
 	}
 	for _, c := range cases {
 		if code, _, _ := kafsck(append([]string{"loss", "-q"}, c[1]...)...); code == 0 {
@@ -226,11 +226,12 @@ func TestEveryExportCanBeConfirmed(t *testing.T) {
 	if fixture.Exhaustive() {
 		incidents["busy"], incidents["recovery-unclean-election"] = []string{"incident"}, []string{"incident"}
 	}
+	stated := map[string][]string{"recovery-unclean-election": {"--running=2,3"}} // a follower lags, as after a power cut
 	for name, stages := range incidents {
 		root := fixture.Unpack(t, name)
 		file := receiptOfExport(t, filepath.Join(root, stages[0]))
 		for _, stage := range stages {
-			if code, out, errs := kafsck("--known", file, filepath.Join(root, stage)); code != 0 || !strings.Contains(out, "KNOWN") {
+			if code, out, errs := kafsck(append([]string{"--known", file, filepath.Join(root, stage)}, stated[name]...)...); code != 0 || !strings.Contains(out, "KNOWN") {
 				t.Errorf("%s/%s: exit code %d\n%s%s", name, stage, code, out, errs)
 			}
 		}

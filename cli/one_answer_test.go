@@ -103,7 +103,12 @@ func TestOutputsOfOneRunAgree(t *testing.T) {
 type lossLine struct {
 	Partition, Committed, Cause string
 	Copies                      []struct{ State string }
-	Groups                      []struct{ Group string }
+	Groups                      []struct{ Group, Meets string }
+}
+
+// affectsAGroup reports whether the inputs show what the loss means for some group. That needs the leader's log.
+func (l lossLine) affectsAGroup() bool {
+	return slices.ContainsFunc(l.Groups, func(g struct{ Group, Meets string }) bool { return g.Meets != "unknown" })
 }
 
 // isInLog reports whether the records are in the log of a replica, or of an earlier copy.
@@ -127,7 +132,7 @@ var lossSubjects = map[string]struct {
 	},
 	"groups": {
 		// Damage to records that a group has read changes nothing for that group.
-		func(l lossLine) bool { return len(l.Groups) > 0 && l.Cause != "damage" },
+		func(l lossLine) bool { return l.affectsAGroup() && l.Cause != "damage" },
 		func(l map[string]any) bool { return l["type"] == "group-offset" },
 	},
 }

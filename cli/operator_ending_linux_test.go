@@ -74,10 +74,10 @@ var pinnedEndings = map[uint64]string{
 	129: "closed [keep-stopped keep elect format start copy inspect close]",
 	142: "limit: it creates no topic [keep-stopped keep add-input inspect copy stop plan repair save start restore restart-clients close create-topic]",
 	148: "closed [keep-stopped keep add-input plan repair inspect start copy save restore restart-clients close]",
-	// These stop all brokers for a blocked producer, meet a later fault, end with warnings, or leave a gap before a last batch.
+	// These stop all brokers for a blocked producer, meet a later fault, say that all brokers were down, or leave a gap before a last batch.
 	20:  "closed [keep-stopped keep add-input inspect start copy save restore stop plan repair elect restart-clients close]",
 	283: "closed [keep-stopped keep plan start copy inspect stop repair save restore close manual]",
-	375: "closed [setting keep save inspect close]",
+	375: "limit: it creates no topic [keep-stopped setting keep save add-input plan repair inspect start copy restore restart-clients close create-topic]",
 	545: "closed [keep-stopped keep add-input inspect stop copy plan repair elect manual save start restore restart-clients close]",
 	// The export leaves out a partition, so only the closing check finds the group that is beyond its end.
 	264: "limit: it takes no commits of groups [keep-stopped keep stop copy inspect plan repair elect save start restore restart-clients close manual reset-groups]",

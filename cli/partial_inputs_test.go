@@ -37,7 +37,7 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"export --lost --topic safe --against busy/incident/broker-5 --out ./safe.jsonl busy/incident", 0, "is not the leader of 12 exported partitions", "INCOMPLETE"},
 		{"export --lost --topic orders --against busy/incident/broker-5 --out ./orders.jsonl busy/incident", 0, "4,336 lost records", "WARNING"},
 		{"loss --topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "broker 1 may hold the last copy of records topics orders (12 partitions)", "…"},
-		{"--topic orders busy/healed/broker-1 busy/healed/broker-9", 0, "CAUTION 12 partitions had an unclean election", "ONLY IF"},
+		{"--topic orders busy/healed/broker-1 busy/healed/broker-9", 2, "CAUTION 12 partitions had an unclean election", "ONLY IF"},
 		{"check --topic orders busy/healed", 0, "kafsck loss says LOST", "OK nothing"},
 		{"loss busy/healed", 3, "in 33 partitions; in 15 of them the loss is not proved", "in 33 partitions cause"},
 		{"busy/healthy-hot/broker-1 busy/healthy-hot/broker-3", 3, "whether anything is lost in 15 partitions", "has lost records:"},

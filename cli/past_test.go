@@ -60,12 +60,14 @@ func TestRecordsThatWereNeverCommittedAreOfferedAsSuch(t *testing.T) {
 func TestASecondIncidentIsClosedAndReportedOnItsOwn(t *testing.T) {
 	exhaustiveInParallel(t)
 	d := deskWith(t, "deleted")
-	d.closeWith("deleted", "recreated-and-retention", "--accept-loss '*'")
+	d.closeWith("deleted", "recreated-and-retention", "--running 1,2,3 --accept-loss '*'")
 	rename(t, fixture.Unpack(t, "recovery-power-loss"), filepath.Join(d.dir, "later"))
 	d.expect("for s in power power-restarted; do mkdir $s; for n in 1 2 3; do kafsck collect -q --quick --detail 1KiB later/$s/broker-$n/d* --out $s/broker-$n.kafsck; done; done", 0)
 	d.expect("mv incident-1 monday", 0) // the name of the earlier folder does not matter
 	d.expect("kafsck --keep incident-2 power", exit.Findings|exit.Incomplete, "AT RISK", "LOST ", "!results: LOST", "!oops")
-	d.expect("mv power-restarted incident-2/evidence-2; kafsck --close --accept-loss '*' incident-2", 0, "CLOSED", "lost for good at least 127 ", "!oops")
+	d.expect("mv power-restarted incident-2/evidence-2; kafsck --close --accept-loss '*' incident-2", exit.Incomplete, "--tails incident-2")
+	d.expect("for n in 1 2 3; do kafsck collect -q later/power-restarted/broker-$n/d* --tails incident-2 --out incident-2/evidence-2/broker-$n.tails.kafsck; done", 0)
+	d.expect("kafsck --close incident-2", 0, "CLOSED", "lost for good at least 127 ", "!oops")
 	d.expect("kafsck report -q incident-2 --out 2.md && cat 2.md", 0, "crashed at 2026-12-26 01:55:52Z", "At least 127 ", "!oops")
 	d.expect("kafsck report -q monday --out 1.md && cat 1.md", 0, "oops", "!crashed")
 }

@@ -26,7 +26,7 @@ var offered = map[string]string{
 	"BR-37b": "remove-file", "BR-37c": "rebuild-timeindex", "BR-39": "remove-file",
 	"BR-41a": "rewrite-checkpoint", "BR-41b": "rewrite-checkpoint", "BR-41c": "rewrite-checkpoint", "BR-41d": "rewrite-checkpoint",
 	"BR-43": "fix-checkpoint-line", "BR-44a": "fix-checkpoint-line", "BR-44b": "fix-checkpoint-line", "BR-44c": "fix-checkpoint-line",
-	"BR-46a": "fix-checkpoint-line", "BR-46b": "fix-checkpoint-line", "BR-47a": "fix-checkpoint-line", "BR-47c": "fix-checkpoint-line",
+	"BR-46a": "fix-checkpoint-line", "BR-46b": "fix-checkpoint-line", "BR-46c": "fix-checkpoint-line", "BR-47a": "fix-checkpoint-line", "BR-47c": "fix-checkpoint-line",
 	"BR-48a": "rebuild-snapshot", "BR-48b": "rebuild-snapshot", "BR-48c": "rebuild-snapshot", "BR-48d": "rebuild-snapshot", "BR-48e": "rebuild-snapshot",
 	"BR-51": "take-from-sibling", "BR-54": "remove-file",
 	"BR-56a": "undo-cleaning", "BR-56b": "undo-cleaning", "BR-56c": "finish-cleaning", "BR-56d": "finish-cleaning", "BR-56e": "finish-cleaning",

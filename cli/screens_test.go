@@ -146,5 +146,5 @@ func TestNumbersCountWhatExists(t *testing.T) {
 	expectProse(t, "verdict", busy+"/healed/broker-1", 2, "33 partitions had an unclean election .* chose broker 5\\.")
 	expectProse(t, "history --all", busy+"/healed", 3, "one of 33 partitions in this election")
 	expectProse(t, "dump --partition orders-0", busy+"/incident"+checkpoint, 0, "1 of 47 entries")
-	expectProse(t, "diff "+busy+"/incident"+checkpoint, busy+"/healed"+checkpoint, 3, "^note this compares the logs beside the checkpoints")
+	expectProse(t, "diff "+busy+"/incident"+checkpoint, busy+"/healed"+checkpoint, 1, "^note this compares the logs beside the checkpoints")
 }

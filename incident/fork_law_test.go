@@ -116,14 +116,15 @@ func checkForks(t *testing.T, stage string, disks fstest.MapFS) (losses int) {
 	return losses
 }
 
-// checkCount holds the count of a fork against a comparison by record, where the leader's log covers all of it.
+// checkCount holds the count of a fork against a comparison by record, where the leader's log covers all of it. A record
+// that its producer has retried is on the leader too.
 func checkCount(t *testing.T, at string, p *model.Partition, follower *model.Copy) {
 	for _, d := range p.Divergences {
 		isCovered := d.Fork != nil && d.Start() >= d.A.Log.LogStartOffset && !p.Compacted()
 		if d.B != follower || !isCovered {
 			continue
 		}
-		if want := countMissing(t, p, follower, d.Start(), d.To); d.Count.Records[1] != want {
+		if want := countMissing(t, p, follower, d.Start(), d.To) - p.Retried; d.Count.Records[1] != want {
 			t.Errorf("%s: %d records only on the follower, want %d", at, d.Count.Records[1], want)
 		}
 	}
