@@ -104,6 +104,8 @@ func (c *epochCache) clear() error {
 	return c.write()
 }
 
+const whyTemporaryGoes = "Kafka writes the new " + epochsName + " to this temporary file and then renames it."
+
 // write is LeaderEpochFileCache.writeToFile: a temporary file, renamed over the old one.
 func (c *epochCache) write() error {
 	d := c.l.modelDir
@@ -112,7 +114,7 @@ func (c *epochCache) write() error {
 	}
 	if t := d.files[epochsName+".tmp"]; t != nil {
 		delete(d.files, t.name)
-		c.l.act(Action{Action: ActDelete, File: t.name, Bytes: t.size, Why: "Kafka writes the new " + epochsName + " to this temporary file and then renames it."})
+		c.l.act(Action{Action: ActDelete, File: t.name, Bytes: t.size, Why: whyTemporaryGoes})
 	}
 	f := d.files[epochsName]
 	if f == nil {

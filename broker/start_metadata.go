@@ -187,6 +187,9 @@ func restart(l *Loaded, x snapshot) {
 		if strings.HasSuffix(f.Name, ".snapshot") {
 			l.Actions = append(l.Actions, Action{Action: ActDeleteSnapshot, File: f.Name, Bytes: f.Size, Why: why})
 		}
+		if f.Name == epochsName+".tmp" {
+			l.Actions = append(l.Actions, Action{Action: ActDelete, File: f.Name, Bytes: f.Size, Why: whyTemporaryGoes})
+		}
 	}
 	offset := x.offset
 	l.Segments = []LoadedSegment{{Base: offset}}
