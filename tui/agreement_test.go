@@ -22,6 +22,8 @@ func run(args ...string) (code int, stdout string) {
 	return code, out.String()
 }
 
+const doNotStart = "DO NOT START"
+
 // outcomes gives, for each class in JSON, the words that a headline may begin with and the possible exit codes.
 var outcomes = map[string]struct {
 	words []string
@@ -30,7 +32,7 @@ var outcomes = map[string]struct {
 	"ok":                 {[]string{"OK", "NO DAMAGE", "NOT COMPARED", "DELETED", "BLOCKED"}, []int{0}},
 	"warning":            {[]string{"WARNING"}, []int{1}},
 	"no-leader":          {[]string{"NO LEADER"}, []int{0, 1}},
-	"undetermined":       {[]string{"UNDETERMINED"}, []int{2, 3}},
+	"undetermined":       {[]string{"UNDETERMINED", doNotStart}, []int{2, 3}},
 	"not-read":           {[]string{"NOT READ"}, []int{2, 3}},
 	"differs":            {[]string{"DIFFER"}, []int{1, 3}},
 	"damaged":            {[]string{"DAMAGED"}, []int{1, 3}},
@@ -63,13 +65,20 @@ func agreedHeadline(t *testing.T, dir string) string {
 	}
 	// A sheet with a single partition names it in place of the count, so the text shares only the start.
 	prefix := regexp.MustCompile(`^[A-Z? ]+ (.*? committed record)?`).FindString(v.Headline)
-	if prefix == "" || !strings.HasPrefix(strings.Join(strings.Fields(warning.ReplaceAllString(text, "")), " "), prefix) {
+	browser, _ := tui.Headline(t, dir)
+	if strings.HasPrefix(v.Headline, doNotStart) { // nothing else was found, so the warning is the headline
+		prefix = v.Headline
+	} else {
+		text = warning.ReplaceAllString(text, "")
+		browser = strings.Replace(browser, ":", "", 1)
+	}
+	if prefix == "" || !strings.HasPrefix(strings.Join(strings.Fields(text), " "), prefix) {
 		t.Errorf("JSON says %q, the text:\n%s", v.Headline, text)
 	}
 	if !slices.ContainsFunc(want.words, func(word string) bool { return strings.HasPrefix(v.Headline, word+" ") }) {
 		t.Errorf("class %q has the headline %q", v.Class, v.Headline)
 	}
-	if browser, _ := tui.Headline(t, dir); !strings.HasPrefix(strings.Replace(browser, ":", "", 1), v.Headline) {
+	if !strings.HasPrefix(browser, v.Headline) {
 		t.Errorf("JSON says %q, the browser %q", v.Headline, browser)
 	}
 	return v.Headline
