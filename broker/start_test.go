@@ -243,3 +243,17 @@ func TestStartWithMalformedHighWatermarks(t *testing.T) {
 		}
 	}
 }
+
+// Kafka 4.4.0 did this in conformance.TestStartOfDamage.
+func TestAnEmptiedMetadataLogLosesItsTemporaryEpochFile(t *testing.T) {
+	const temporary = "leader-epoch-checkpoint.tmp"
+	s := startOne(t, broker.StartOptions{}, logtest.Dir(t, "broker 1 ; topic __cluster_metadata-0 ; segment 0 ; file "+temporary+" text=0"+
+		" ; file 00000000000000000009-0000000001.checkpoint text=x"))
+	log := s.Dirs[0].Metadata
+	if log == nil || log.Loaded == nil || log.LogStartOffset != 9 {
+		t.Fatalf("want a new log at the snapshot, got %+v", s)
+	}
+	if slices.ContainsFunc(log.Files, func(f broker.LoadedFile) bool { return f.Name == temporary }) {
+		t.Errorf("%s stays among %v", temporary, log.Files)
+	}
+}
