@@ -81,6 +81,11 @@ func TestMergeDrawsDamagedBatches(t *testing.T) {
 	}
 }
 
+func TestMergeKeepsCorrectedEpochs(t *testing.T) {
+	t.Parallel()
+	requireSameAsOneRun(t, 2, fixture.Unpack(t, "cases/BR-05a"))
+}
+
 func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 	names := []string{"unclean-election", "static-unclean"}
 	if fixture.Exhaustive() {

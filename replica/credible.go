@@ -35,7 +35,8 @@ func (l *Log) load(entries []epoch.Entry) epoch.Cache {
 // checkpointedStart returns the log's line in log-start-offset-checkpoint.
 func (l *Log) checkpointedStart() (offset int64, ok bool) {
 	isServed := l.State == Live || l.State == Future
-	if !isServed || l.Partition == nil { // the outline of a log has no directory
+	isOutline := l.Partition == nil || l.Partition.LogDir == nil
+	if !isServed || isOutline {
 		return 0, false
 	}
 	return l.Partition.LogDir.LogStarts.Line(l.Partition)
