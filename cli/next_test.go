@@ -15,7 +15,7 @@ import (
 var (
 	// A command follows "$". Other lines begin with kafsck only where a sentence wraps.
 	advisedCommand  = regexp.MustCompile(`(?m)^ +\$ kafsck (.*?)(?: +\(.*)?$`)
-	placeholderWord = regexp.MustCompile(`^(FILE|ID|LOGS|COPIES|NEW-COPIES|LOGDIR\.\.\.)$`)
+	placeholderWord = regexp.MustCompile(`^(FILE|ID|LOGS|COPIES|NEW-COPIES|METADATA|LOGDIR\.\.\.)$`)
 	printedUndo     = regexp.MustCompile(`repair undo /\S+`)
 	emptyAnswer     = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
 	// An export for the consumer groups and a plan that only checks a start may be empty, and their steps say so.

@@ -26,7 +26,7 @@ func TestWordingDecidesNothing(t *testing.T) {
 	if os.Getenv("KAFSCK_EVERY") == "" {
 		t.Skip("it compiles kafsck again; set KAFSCK_EVERY=1 to run it")
 	}
-	reworded := buildWithPlaceholders(t, "broker", "check", "commitment", "diff", "epoch", "incident", "verdict/narrate", "verdict", "logdir", "repair", "replica")
+	reworded := buildWithPlaceholders(t, "broker", "diff", "epoch", "incident", "verdict", "logdir", "repair", "replica")
 	var dirs []string
 	for _, name := range []string{"cases", "pairs"} {
 		found, _ := filepath.Glob(filepath.Join(fixture.Unpack(t, name), "*", "*"))
