@@ -1,8 +1,10 @@
 package transactions
 
 import (
+	"maps"
 	"slices"
 
+	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/readfile"
@@ -25,28 +27,12 @@ func (w *Watcher) loadEarlierTransactions() error {
 		if i > 0 && i < len(list)-1 {
 			continue
 		}
-		var snap *segment.ProducerSnapshot
-		var open []segment.ProducerEntry
-		err := readfile.With(f, func(r rofs.File) error {
-			var err error
-			snap, err = segment.WalkSnapshot(r, f.Size, func(e segment.ProducerEntry) {
-				if first := e.CurrentTxnFirstOffset; first >= 0 && first < base {
-					open = append(open, e)
-				}
-			})
-			return err
-		})
+		open, _, err := w.openIn(f)
 		if err != nil {
 			return err
 		}
-		if snap.Problem != nil {
-			if snap.Problem.Limit() {
-				l.SkipCheck(f.Path, watch.SnapshotTooLarge(snap.Problem))
-			}
-			continue // Kafka deletes a malformed snapshot
-		}
 		for _, e := range open {
-			if w.open[e.ProducerID] != nil || w.full() {
+			if e.CurrentTxnFirstOffset >= base || w.open[e.ProducerID] != nil || w.full() {
 				continue
 			}
 			t := &Transaction{ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch, FirstEpoch: e.ProducerEpoch, State: Open,
@@ -60,4 +46,56 @@ func (w *Watcher) loadEarlierTransactions() error {
 		}
 	}
 	return nil
+}
+
+// forgetEndedBelowStart removes the transactions that lack their marker, but cannot block a consumer. Kafka replays no batch
+// below the log start (UnifiedLog.rebuildProducerState), so it has such a transaction open only if its newest snapshot says so.
+func (w *Watcher) forgetEndedBelowStart() error {
+	l := w.log
+	snapshots := lists.Filter(l.Snapshots(), func(f *logdir.File) bool { return f.BaseOffset <= w.next })
+	if len(snapshots) == 0 || !l.OwnsDirectory {
+		return nil
+	}
+	newest := lists.Last(snapshots)
+	below := min(l.CheckpointedStart, newest.BaseOffset)
+	ended := maps.Clone(w.open)
+	maps.DeleteFunc(ended, func(_ int64, t *Transaction) bool { return t.FromSnapshot || t.Last >= below })
+	if len(ended) == 0 {
+		return nil
+	}
+	open, isValid, err := w.openIn(newest)
+	if !isValid {
+		return err
+	}
+	for _, e := range open {
+		delete(ended, e.ProducerID)
+	}
+	for id := range ended {
+		delete(w.open, id)
+	}
+	return nil
+}
+
+// openIn returns the producers that have an open transaction in a snapshot. Kafka deletes a snapshot that is not valid.
+func (w *Watcher) openIn(f *logdir.File) (open []segment.ProducerEntry, isValid bool, err error) {
+	var snap *segment.ProducerSnapshot
+	err = readfile.With(f, func(r rofs.File) error {
+		var err error
+		snap, err = segment.WalkSnapshot(r, f.Size, func(e segment.ProducerEntry) {
+			if e.CurrentTxnFirstOffset >= 0 {
+				open = append(open, e)
+			}
+		})
+		return err
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	if snap.Problem == nil {
+		return open, true, nil
+	}
+	if snap.Problem.Limit() {
+		w.log.SkipCheck(f.Path, watch.SnapshotTooLarge(snap.Problem))
+	}
+	return nil, false, nil
 }

@@ -258,6 +258,9 @@ func (w *Watcher) End(seg int) error {
 	if seg < len(segments)-1 {
 		return nil
 	}
+	if err := w.forgetEndedBelowStart(); err != nil {
+		return err
+	}
 	w.Open = make([]Transaction, 0, len(w.open))
 	for t := range maps.Values(w.open) {
 		w.noteInterruptions(t)
