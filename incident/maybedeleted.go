@@ -17,7 +17,7 @@ type DeletionSigns struct {
 	expiredMs int64
 	// unsure are the lost offsets whose tombstones a cleaner can have removed before the loss.
 	unsure []replica.Span
-	// cleanedEpoch is the leader epoch that the leader's cleaner has reached, or -1.
+	// cleanedEpoch is the latest leader epoch in which a replica was cleaned, or -1.
 	cleanedEpoch int32
 }
 
@@ -37,13 +37,22 @@ func DeletionSignsOf(p *model.Partition) *DeletionSigns {
 		}
 	}
 	s.unsure = spans.Merge(s.unsure)
-	if leader := p.Ruling.LeaderCopy; leader.Readable() && p.Compacted() {
-		dir := leader.Log.Partition
-		if cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir); cleaned > 0 {
-			s.cleanedEpoch = leader.EpochAt(cleaned - 1)
+	for _, c := range p.ReadableLive() { // a stopped cluster has no leader
+		if cleaned := cleanedBelow(c.Log); cleaned > 0 && p.Compacted() {
+			s.cleanedEpoch = max(s.cleanedEpoch, c.EpochAt(cleaned-1))
 		}
 	}
 	return s
+}
+
+// cleanedBelow returns the offset that a cleaner is known to have reached. A replica that has fetched a cleaned log has its
+// gaps, but no line in its own checkpoint.
+func cleanedBelow(l *replica.Log) int64 {
+	offset, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	for _, gap := range lists.Filter(l.Anomalies.Kept, replica.IsGap) {
+		offset = max(offset, gap.To)
+	}
+	return max(offset, l.ThinnedBelow)
 }
 
 // ByRequest reports whether a deletion of records may have included a record.
