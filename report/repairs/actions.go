@@ -156,9 +156,13 @@ func warnings(p *plan.Plan) []string {
 	for a := range lists.Pointers(warned) {
 		dirs = append(dirs, dirAmongRoots(p, a))
 	}
-	others := lists.WithoutRepeats(dirs)[1:]
-	likewise := words.When(len(others) > 0, " Likewise for "+words.Few(others, maxDirs)+".")
-	return page.Wrap("WARNING  ", dirs[0]+": "+warned[0].Warning+likewise)
+	return page.Wrap("WARNING  ", dirs[0]+": "+warned[0].Warning+likewise(" ", dirs, "."))
+}
+
+// likewise extends a statement about the first name to the other ones. It returns "" if there are none.
+func likewise(before string, names []string, after string) string {
+	others := lists.WithoutRepeats(names)[1:]
+	return words.When(len(others) > 0, before+"Likewise for "+words.Few(others, maxDirs)+after)
 }
 
 // dirAmongRoots names the directory of an action, with its broker's directory if the plan has several. It returns "" for an

@@ -124,16 +124,16 @@ func sideEffects(p *plan.Plan, actions []plan.Action) (out page.Lines) {
 		}
 	}
 	for _, list := range kinds.All {
-		var others []string
+		dirs := []string{list[0].dir}
 		for _, s := range list[1:] {
 			if s.dir == "" { // it names its logs itself
 				out.Row(2, "caution", s.text)
-			} else if s.dir != list[0].dir {
-				others = append(others, s.dir)
+			} else {
+				dirs = append(dirs, s.dir)
 			}
 		}
 		first := words.If(list[0].dir == "", "", list[0].dir+": ") + list[0].text
-		out.Row(2, "caution", first+words.When(len(others) > 0, ". Likewise for "+words.Few(lists.WithoutRepeats(others), maxDirs)))
+		out.Row(2, "caution", first+likewise(". ", dirs, ""))
 	}
 	return out
 }
