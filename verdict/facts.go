@@ -82,8 +82,14 @@ func findExtension(p *model.Partition, f *model.Facts) {
 			b.Dirs = append(b.Dirs, d.Source)
 		}
 		b.LacksTails = slices.ContainsFunc(requests, func(r tails.Request) bool { return r.Source.Broker == c.Broker })
-		f.Bundles, f.BundleFolder = append(f.Bundles, b), filepath.Base(filepath.Dir(in.Path))
+		f.Bundles = append(f.Bundles, b)
+		f.BundleFolder = bundleFolder(c)
 	}
+}
+
+// bundleFolder returns the name of the folder that has a copy's bundle.
+func bundleFolder(c *model.Copy) string {
+	return filepath.Base(filepath.Dir(c.Log.Partition.Collected.LogDir.Bundle.Path))
 }
 
 // hasCounted reports whether a partition lacks records that may have been committed, under any possible leader.

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 
 	"kafsck/format/bundle"
@@ -136,7 +135,7 @@ func findVisits(p *model.Partition, f *model.Facts) {
 		return
 	}
 	// The closing check can ask for records although no partition needs a visit.
-	f.BundleFolder = filepath.Base(filepath.Dir(bundled.Log.Partition.Collected.LogDir.Bundle.Path))
+	f.BundleFolder = bundleFolder(bundled)
 	f.NeedsMarkers = len(supplement.TransactionsCutAt(p)) > 0
 	if c := supplement.WithOlderMarkers(p); c != nil {
 		f.WithOlderMarkers = []model.BrokerRef{c.Broker}

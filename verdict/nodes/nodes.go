@@ -168,8 +168,8 @@ func (t Table) SeemsToServe(b model.BrokerRef) bool {
 	}), b)
 }
 
-// MayServe is like SeemsToServe, but includes a broker of which the files show only that no controller has fenced it.
-func (t Table) MayServe(b model.BrokerRef) bool {
+// IsUnfenced is like SeemsToServe, but includes a broker of which the files show only that no controller has fenced it.
+func (t Table) IsUnfenced(b model.BrokerRef) bool {
 	return t.SeemsToServe(b) || slices.Contains(t.Where(func(n Node) bool { return n.Source == NoFencing }), b)
 }
 

@@ -165,7 +165,7 @@ func (r *facts) repairedBefore() (nodes []model.BrokerRef) {
 		return nil
 	}
 	// --freed also answers a question about a running broker's log start, and a full disk would have had its broker fenced.
-	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.Nodes.MayServe)
+	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.Nodes.IsUnfenced)
 	for _, x := range r.Case.Disks.Full {
 		if x.Freed {
 			nodes = verdict.Union(nodes, verdict.BrokerNamed(x.Broker)...)
