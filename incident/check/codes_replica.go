@@ -141,7 +141,7 @@ var replicaCodes = inScope(ScopeReplica, []Code{
 		WhyNotRepaired: "the topic id is not in any other replica or in the metadata among the inputs",
 		DoByHand:       idOutside},
 	{Code: finding.LeftoverDirectory, Severities: severities(note, warning, loss), When: "loss if a -stray directory of the current topic is longer than the broker's current directory, or a -stray or -delete directory is longer than every " +
-		"current replica; a warning if it is the broker's only directory for an assigned replica, unless a reassignment is adding that replica",
+		"current replica; a warning if it is the broker's only directory for an assigned replica, unless a reassignment is adding that replica and a current one continues its log",
 		Meaning: "A -delete or -stray directory takes up space.",
 		How:     "A topic that was deleted or recreated while the broker was down, or a replica that was moved away.",
 		Kafka:   "Deletes -delete directories a minute after startup; keeps -stray ones forever. Serves neither.",

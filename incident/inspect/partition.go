@@ -271,12 +271,12 @@ func isAssigned(p *model.Partition, c *model.Copy) bool {
 }
 
 // isLeftByEarlierAssignment reports whether a reassignment gives a partition back to a broker that has only its old -delete
-// directory, and whether a current replica has all of that log.
+// directory, and whether a current replica continues that log. Retention may have moved its start since.
 func isLeftByEarlierAssignment(p *model.Partition, c *model.Copy) bool {
-	hasAll := func(o *model.Copy) bool {
+	continuesIt := func(o *model.Copy) bool {
 		return o.Log.LogEndOffset >= c.Log.LogEndOffset && !c.Log.DivergesFrom(o.Log)
 	}
-	return c.State == replica.Delete && c.Broker.In(p.Metadata.Last().Adding) && slices.ContainsFunc(p.ReadableLive(), hasAll)
+	return c.State == replica.Delete && c.Broker.In(p.Metadata.Last().Adding) && slices.ContainsFunc(p.ReadableLive(), continuesIt)
 }
 
 // describeCopy says what a directory holds.
