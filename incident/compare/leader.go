@@ -109,10 +109,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	if last == nil || p.Stale {
 		return guessLeader(p)
 	}
-	r.Eligible = slices.Clone(last.ISR)
-	if len(r.Eligible) == 0 {
-		r.Eligible = model.StillAssigned(last.ELR, last.Replicas)
-	}
+	r.Eligible = model.Eligible(last.ISR, last.ELR, last.Replicas)
 	r.Basis = model.LeaderByMetadata
 	if len(last.ISR) == 1 && len(p.Cluster.State.Brokers) == 0 && p.Cluster.IsFromRebuild(last) {
 		r.Why = "it is the only in-sync replica in the rebuilt metadata, so it is elected when it starts"

@@ -6,6 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/diff"
 	"kafsck/incident/commitment"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )
@@ -264,13 +265,10 @@ func (l *Leadership) Election() ElectionKind {
 
 // Electable returns the brokers that may become the leader without an unclean election.
 func (l *Leadership) Electable() []int32 {
-	switch {
-	case l.MayLead != nil:
+	if l.MayLead != nil {
 		return l.MayLead
-	case len(l.ISR) > 0:
-		return l.ISR
 	}
-	return StillAssigned(l.ELR, l.Replicas)
+	return Eligible(l.ISR, l.ELR, l.Replicas)
 }
 
 // Ahead returns the replicas that come before a broker in the assignment. An unclean election chooses the first one
@@ -314,7 +312,15 @@ func (c *Candidacy) Harmless() bool {
 // StartsEmpty reports whether the broker's disk is among the inputs, and lacks the replica.
 func (a AbsentReplica) StartsEmpty() bool { return a.HasDisk && !a.Unread }
 
+// Eligible returns the ISR, or else those members of the ELR that are still replicas.
+func Eligible(isr, elr, replicas []int32) []int32 {
+	if len(isr) > 0 {
+		return slices.Clone(isr)
+	}
+	return StillAssigned(elr, replicas)
+}
+
 // StillAssigned leaves out the brokers that a reassignment has removed. Kafka keeps them in the ELR, but cannot elect them.
 func StillAssigned(brokers, replicas []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return !slices.Contains(replicas, id) })
+	return lists.Filter(brokers, func(id int32) bool { return slices.Contains(replicas, id) })
 }

@@ -142,10 +142,7 @@ func (w *leaderPrediction) cutShort(l *model.Leadership) {
 
 // absent lists the assigned replicas that are not candidates, and other possible holders of lost records.
 func (w *leaderPrediction) absent(l *model.Leadership) {
-	eligible := l.ISR
-	if len(eligible) == 0 {
-		eligible = l.ELR
-	}
+	eligible := model.Eligible(l.ISR, l.ELR, l.Replicas)
 	var holders []int32
 	p := w.Partition
 	for c := range lists.Pointers(p.Changes) {
