@@ -52,20 +52,19 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) (ou
 			hangs := f.Severity == finding.Damage || (x.Basis == ByFault && x.IsProvedCommitted())
 			needsAbort := hangs && !x.MarkerOnReplica && decided
 			if !listed && needsAbort {
-				p.Hanging = append(p.Hanging, hangingOf(p, c.Copy, x))
+				p.Hanging = append(p.Hanging, hangingOf(c.Copy, x))
 			}
 		}
 	}
 	return out
 }
 
-func hangingOf(p *model.Partition, c *model.Copy, x *OpenTransaction) model.Hanging {
+func hangingOf(c *model.Copy, x *OpenTransaction) model.Hanging {
 	h := model.Hanging{ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, CoordinatorEpoch: x.CoordinatorEpoch, First: x.First, Holder: c.Broker}
-	start := max(p.StartOf(c), p.DeletedIn(c))
-	h.Deleted = max(start-x.First, 0)
-	if h.Deleted == 0 || x.Last >= start {
+	h.Deleted = x.ReadableFrom - x.First
+	h.Committed = x.HasCommittedRecords()
+	if !x.IsDeleted() {
 		h.Records = x.Records
-		h.Committed = x.Decision == "commit"
 	}
 	return h
 }
@@ -113,6 +112,7 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 	switch {
 	case x.Decision == "commit" && x.MarkerOnReplica:
 		f.Next = "Do not abort the transaction, because the coordinator committed it. Use kafsck txns and kafsck diff to find a replica that has the marker, and make that replica the leader."
+	case x.IsDeleted(): // an abort hides nothing
 	case x.Decision == "commit":
 		f.Next = "Do not abort the transaction yet, because the coordinator committed it. kafsck txns shows how to keep its records."
 	case x.LostIn != "":

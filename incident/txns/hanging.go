@@ -51,6 +51,10 @@ func (j *hanging) all(copies []CopyTransactions) {
 }
 
 func (j *hanging) copy(c, ref *CopyTransactions) {
+	if len(c.Tally.Open) == 0 {
+		return
+	}
+	start := max(j.p.StartOf(c.Copy), j.p.DeletedIn(c.Copy))
 	c.Open = slices.Grow(c.Open, len(c.Tally.Open))
 	for _, t := range c.Tally.Open {
 		x := OpenTransaction{Transaction: t, SinceMs: t.FirstMs, OpenMs: -1}
@@ -74,6 +78,7 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 				j.lost.settle(c.Copy, &x)
 			}
 		}
+		x.ReadableFrom = max(t.First, start)
 		c.Open = append(c.Open, x)
 	}
 }

@@ -98,6 +98,8 @@ type OpenTransaction struct {
 	// Uncertain, if not empty, says why the transaction's state is in doubt. For example, unreadable bytes of the copy
 	// may have held its marker.
 	Uncertain string
+	// ReadableFrom is the first offset that a consumer could get. It is above First if records were deleted.
+	ReadableFrom int64
 }
 
 // HangingBasis names the evidence that a transaction hangs.

@@ -37,6 +37,12 @@ func (x *OpenTransaction) IsProvedCommitted() bool {
 	return x.Decision == "commit" && x.HasProvedOutcome()
 }
 
+// IsDeleted reports whether all records of the transaction are below the log start.
+func (x *OpenTransaction) IsDeleted() bool { return max(x.First, x.Last) < x.ReadableFrom }
+
+// HasCommittedRecords reports whether an abort would hide records that consumers should get.
+func (x *OpenTransaction) HasCommittedRecords() bool { return x.Decision == "commit" && !x.IsDeleted() }
+
 // HasProvedOutcome reports whether Decision holds for all records of the transaction.
 func (x *OpenTransaction) HasProvedOutcome() bool {
 	return x.Decision != "" && !x.ByLaterMarker && !x.SpansEpochs()

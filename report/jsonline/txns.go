@@ -86,7 +86,7 @@ func OpenTransactionOf(p *model.Partition, c *model.Copy, x *txns.OpenTransactio
 	t.State, t.Why, t.Decision, t.OpenMs, t.Uncertain = x.StateText(), x.Why, x.Decision, AtLeast0(x.OpenMs), x.Uncertain
 	if x.Hanging {
 		t.Basis, t.LostIn = &x.Basis, x.LostIn
-		if c.State == replica.Live && x.Decision != "commit" {
+		if c.State == replica.Live && !x.HasCommittedRecords() {
 			t.Abort = &abortLine{txns.AbortCommand(p, x), txns.AbortCommandBefore30(p, x)}
 		}
 	}

@@ -99,7 +99,7 @@ func DoNotAbort(x *txns.OpenTransaction) string {
 
 // MayBeCommitted is the warning for a hanging transaction whose marker an election may have removed, or "".
 func MayBeCommitted(x *txns.OpenTransaction) string {
-	if x.LostIn == "" {
+	if x.LostIn == "" || x.IsDeleted() {
 		return ""
 	}
 	return fmt.Sprintf("producer %d, offset %d: this transaction may have been committed, and its marker lost in %s. An abort would then hide committed records. "+
@@ -113,7 +113,7 @@ func OpenTransaction(p *model.Partition, all *txns.Transactions, x *txns.OpenTra
 	out.Add("coordinator", words.Prefixed("the marker is missing from this log, but the coordinator decided to ", x.Decision))
 	out.Add("coordinator", words.If(x.TransactionalID == "", all.CoordinatorUnknown, ""))
 	switch {
-	case x.Hanging && x.Decision == "commit":
+	case x.Hanging && x.HasCommittedRecords():
 		out.At(LevelWarning, "do not abort", DoNotAbort(x))
 	case x.Hanging:
 		out.At(LevelWarning, "check first", MayBeCommitted(x))
