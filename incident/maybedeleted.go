@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"math"
 	"slices"
 
 	"kafsck/incident/missed"
@@ -19,11 +20,14 @@ type DeletionSigns struct {
 	unsure []replica.Span
 	// cleanedEpoch is the latest leader epoch in which a replica was cleaned, or -1.
 	cleanedEpoch int32
+	// expiredEpoch is the latest leader epoch that is old enough for a tombstone to have expired.
+	expiredEpoch int32
 }
 
 // DeletionSignsOf returns those of a partition. It reads no file.
 func DeletionSignsOf(p *model.Partition) *DeletionSigns {
 	s := &DeletionSigns{deletions: p.PossibleDeletions(), expiredMs: missed.ExpiredBeforeMs(p), cleanedEpoch: -1}
+	s.expiredEpoch = epochLedAt(p, s.expiredMs)
 	var outdated []model.CopyRef
 	for c := range p.ReadableCopies {
 		if missed.MayHaveFetchedGap(p, c) {
@@ -45,6 +49,22 @@ func DeletionSignsOf(p *model.Partition) *DeletionSigns {
 	return s
 }
 
+// epochLedAt returns the latest leader epoch in which a broker may have written before a time. A snapshot does not show when
+// its epoch began, and later epochs than those of the metadata can be of any time.
+func epochLedAt(p *model.Partition, ms int64) int32 {
+	if len(p.Changes) == 0 || p.Stale {
+		return math.MaxInt32
+	}
+	latest := int32(-1)
+	for c := range lists.Pointers(p.Changes) {
+		isUndated := c.FromSnapshot || c.Uncertain
+		if isUndated || (c.Leader >= 0 && c.TimeMs < ms) {
+			latest = c.LeaderEpoch
+		}
+	}
+	return latest
+}
+
 // cleanedBelow returns the offset that a cleaner is known to have reached. A replica that has fetched a cleaned log has its
 // gaps, but no line in its own checkpoint.
 func cleanedBelow(l *replica.Log) int64 {
@@ -62,6 +82,6 @@ func (s *DeletionSigns) ByRequest(offset int64, leaderEpoch int32) bool {
 
 // ByTombstone reports whether a value may have had a tombstone that the cleaner has since removed.
 func (s *DeletionSigns) ByTombstone(offset int64, leaderEpoch int32, timestampMs int64) bool {
-	isCleanedSince := leaderEpoch < s.cleanedEpoch || spans.OverlapsSorted(s.unsure, offset, offset+1)
+	isCleanedSince := leaderEpoch < min(s.cleanedEpoch, s.expiredEpoch) || spans.OverlapsSorted(s.unsure, offset, offset+1)
 	return isCleanedSince && timestampMs < s.expiredMs
 }

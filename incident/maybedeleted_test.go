@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/model"
 	"kafsck/incident/scenario"
 )
 
@@ -25,4 +26,13 @@ func TestALostValueMayHaveATombstoneThatAnyReplicaHasCleaned(t *testing.T) {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
+}
+
+func TestNoTombstoneHasExpiredSinceARecentElection(t *testing.T) {
+	const topic = "create 1,2 cleanup.policy=compact delete.retention.ms=300000\n"
+	const disks = "write e1:19..20\nreplica 1 e0:0..10\nreplica 2 e0:0..5 e1:5..20 ; cleaner 15"
+	scenario.Rules[bool]{
+		{"An outage has made the value old, but nobody could write a tombstone", topic + "leader none\nwait\nleader 2\n" + disks, false},
+		{"The new leader has had time for one to expire", topic + "leader 2\nwait\n" + disks, true},
+	}.Check(t, incident.Options{Compare: true}, func(p *model.Partition) bool { return incident.DeletionSignsOf(p).ByTombstone(7, 0, 0) })
 }
