@@ -103,7 +103,7 @@ func missing(run identity, absent func(number int) bool) []logdir.PathError {
 	}
 	return []logdir.PathError{{
 		Path: words.Plural(shards, "shard ", "shards ") + strings.Join(names, ", "),
-		Err: fmt.Errorf("missing, so %s of %s are not covered; run %s and merge again", words.Comma(partitions),
+		Err: fmt.Errorf("missing, so this answer leaves out %s of %s; run %s and merge again", words.Comma(partitions),
 			words.Partitions(run.partitions), words.Plural(shards, "it", "them")),
 	}}
 }

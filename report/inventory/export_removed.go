@@ -149,7 +149,7 @@ func (e *Export) removedSteps() steps.List {
 		}
 	}
 	say(pending, "The deletion of ", " is still pending in ZooKeeper. It runs when the brokers start, and only then can the topic be created again.")
-	say(retained, "Correct the retention of ", " first, or it removes the records again. They get new offsets, so consumers that have read them get them twice.")
+	say(retained, "If the retention of ", " has removed these records, correct it first, or it removes them again. They get new offsets, so consumers that have read them get them twice.")
 	say(taken, "The name ", " belongs to a new topic, where these records will follow its own. To keep them apart, create another topic and add --to-topic NAME.")
 	say(moved, "If the cluster still has ", " with the same topic id, these replicas were only moved, and nothing needs to be restored.")
 	say(guessed, "For ", ", the numbers of partitions and replicas are those among these inputs; raise them if the topic had more.")

@@ -110,7 +110,7 @@ func (e *Export) lostRows(records int64) (out []string) {
 		row("written", words.Records(records)+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}
 	if e.HeldBack > 0 {
-		row("held back", words.Records(e.HeldBack)+" that a client may have deleted, with the cause maybe-deleted. kafsck-restore asks before it sends any of those")
+		row("held back", words.Records(e.HeldBack)+" that a client may have deleted, by request or by a tombstone that has expired. They have the cause maybe-deleted, and kafsck-restore sends them only with --send TOPIC")
 	}
 	if written.Committed.All() > 0 && written.Unproven.All() > 0 && written.Phrase() != totals.found.AtRisk.Phrase() {
 		row("of these", written.Phrase())
