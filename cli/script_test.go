@@ -143,7 +143,7 @@ func TestScripts(t *testing.T) {
 
 // raced are the scripts that the race detector watches: one a verb. The others run the same
 // goroutines on other inputs.
-var raced = []string{"triage", "loss", "diff", "check", "epochs", "repair-epochs", "history", "predict_leader_epochs", "predict_start", "own_start", "txns_marker", "loss_groups", "dump", "incomplete"}
+var raced = []string{"verdict", "loss", "diff", "check", "epochs", "repair-epochs", "history", "predict_leader_epochs", "predict_start", "own_start", "txns_marker", "loss_groups", "dump", "incomplete"}
 
 // treeOf describes every entry below dir.
 func treeOf(dir string) (map[string]string, error) {
