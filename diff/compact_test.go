@@ -110,3 +110,16 @@ func TestAbortedRecordReplacesNoValue(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheLastTombstoneOfAKeyIsMissing(t *testing.T) {
+	write := func(offset int64, key string, value []byte) []byte {
+		return logtest.Batch{BaseOffset: offset, Records: []logtest.Record{{Key: []byte(key), Value: value}}}.Encode()
+	}
+	value := write(0, "a", []byte("v"))
+	last := slices.Concat(write(3, "b", []byte("v")), write(4, "c", []byte("v")))
+	holder := content(t, 0, value, write(1, "a", nil), write(2, "a", nil), last)
+	got, err := diff.MissingWith(content(t, 0, value, last), holder, 0, diff.Options{Compacted: true})
+	if want := []diff.Gone{{From: 2, To: 3, Reason: diff.Latest, HasOlderValue: true}}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("missing %v (%v), want %v", got, err, want)
+	}
+}

@@ -70,10 +70,15 @@ func (w *recordWalk) judgeLone(side int) error {
 	if len(out.replaced[side]) > 0 {
 		forkEpoch = w.sides[side].lineage.At(out.replaced[side][0].From)
 	}
+	last := make(map[xxh3.Uint128]int64, len(lacking))
 	for _, r := range lacking {
-		if forkEpoch >= 0 && (r.mayBeForked || r.epoch == forkEpoch) {
+		last[r.key] = r.offset
+	}
+	for _, r := range lacking {
+		switch {
+		case forkEpoch >= 0 && (r.mayBeForked || r.epoch == forkEpoch):
 			out.replaced[side] = appendGone(out.replaced[side], Gone{From: r.offset, To: r.offset + 1, Reason: Other})
-		} else {
+		case r.mayBeForked || r.offset == last[r.key]: // a later tombstone of the key replaces this one
 			out.latest = append(out.latest, r.candidate)
 		}
 	}
