@@ -123,3 +123,32 @@ func TestOnlyTheLastTombstoneOfAKeyIsMissing(t *testing.T) {
 		t.Errorf("missing %v (%v), want %v", got, err, want)
 	}
 }
+
+func TestAValueWithoutItsMarkerIsMissingUnlessItWasAborted(t *testing.T) {
+	producer := &logtest.Producer{ID: 7}
+	write := func(offset int64, key string, producer *logtest.Producer) []byte {
+		records := []logtest.Record{{Key: []byte(key), Value: []byte("v")}}
+		return logtest.Batch{BaseOffset: offset, Records: records, Producer: producer, Transactional: producer != nil}.Encode()
+	}
+	marker := func(isCommit bool) []byte {
+		return logtest.Marker{Offset: 5, Epoch: 1, ProducerID: 7, Commit: isCommit}.Batch().Encode()
+	}
+	first, second := write(0, "a", nil), write(2, "c", producer)
+	later := slices.Concat(write(3, "d", nil), write(4, "e", nil))
+	emptied := logtest.Batch{BaseOffset: 2, Producer: producer, Transactional: true}.Encode()
+	holder := content(t, 0, first, write(1, "b", producer), second, later, write(5, "f", nil), write(6, "g", nil))
+	for name, c := range map[string]struct {
+		log       [][]byte
+		isMissing bool
+	}{
+		"the transaction is still open":       {[][]byte{second, later}, true},
+		"it was committed":                    {[][]byte{emptied, later, marker(true)}, true},
+		"it was aborted after a fork":         {[][]byte{emptied, later, marker(false)}, false},
+		"it was emptied, and lost its marker": {[][]byte{emptied, later}, false},
+	} {
+		got, err := diff.MissingWith(content(t, 0, first, slices.Concat(c.log...)), holder, 0, diff.Options{Compacted: true})
+		if isMissing := slices.ContainsFunc(got, func(g diff.Gone) bool { return g.From == 1 }); err != nil || isMissing != c.isMissing {
+			t.Errorf("%s: missing %v (%v)", name, got, err)
+		}
+	}
+}

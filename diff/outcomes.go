@@ -32,6 +32,12 @@ func (o *outcomes) of(b *block.Block) counterpart.Outcome {
 	return counterpart.Open
 }
 
+// isEmptiedWithoutMarker reports whether the cleaner has emptied a batch's transaction, whose marker this log has since lost.
+// The cleaner passes no open transaction, and removes a committed record only for a later one of its key.
+func (o *outcomes) isEmptiedWithoutMarker(b *block.Block) bool {
+	return o.of(b) == counterpart.Open && o.err == nil && b.Next() <= o.markers.emptied[b.ProducerID]
+}
+
 // twinJudge decides whether the records of a log stand for equal ones of a holder.
 type twinJudge struct{ log, holder *outcomes }
 
