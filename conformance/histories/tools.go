@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"kafsck/broker/kafkacmd"
@@ -54,37 +55,41 @@ func (o *operator) imitate(c call) error {
 				return err
 			}
 		}
-		if err := o.exportHanging(c.value("--topic")); err != nil {
+		printed, err := o.exportHanging(c.value("--topic"))
+		if err != nil {
 			return err
 		}
-		return o.abortHanging(c.value("--topic"), func(int64) bool { return true }) // as the step with find-hanging says
+		return o.abortHanging(c.value("--topic"), func(int64) bool { return true }, printed...) // as the step with find-hanging says
 	}
 	return nil // The other commands only show something, or concern consumer groups.
 }
 
 // exportHanging runs the exports that kafsck txns asks for before an abort. That command needs the real files, so it gets the
-// brokers' own directories, whatever the habit.
-func (o *operator) exportHanging(topic string) error {
+// brokers' own directories, whatever the habit. It returns the offsets of the printed aborts.
+func (o *operator) exportHanging(topic string) (aborts []int64, err error) {
 	o.note("$ kafsck txns --topic %s disks", topic)
 	out, err := o.kafsck("txns", "--topic", topic, "disks")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, shown := range shownCommand.FindAllStringSubmatch(out.Stdout, -1) {
 		line := shown[1]
+		if first, err := strconv.ParseInt(call(strings.Fields(line)).value("--start-offset"), 10, 64); err == nil {
+			aborts = append(aborts, first)
+		}
 		if !strings.HasPrefix(line, "kafsck export ") || slices.Contains(o.transcript, "$ "+line) {
 			continue
 		}
 		if _, err := o.runLine(step{Kind: "save"}, line); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return aborts, nil
 }
 
 // abortHanging aborts the chosen transactions, by their first offsets, if they still block consumers after the coordinator
-// has ended all that it knows.
-func (o *operator) abortHanging(topic string, isChosen func(first int64) bool) error {
+// has ended all that it knows. A consumer stops before a gap, so a printed offset after its position takes precedence.
+func (o *operator) abortHanging(topic string, isChosen func(first int64) bool, printed ...int64) error {
 	tried := int64(-1)
 	for waited := false; ; waited = true {
 		if p, _ := o.partition(topic); p.Leader <= 0 {
@@ -98,7 +103,11 @@ func (o *operator) abortHanging(topic string, isChosen func(first int64) bool) e
 		events := []string{"wait 65"}
 		if waited {
 			tried = reading.Reached
-			events = []string{fmt.Sprint("abort ", tried, " ", topic), "wait 1"}
+			first := tried
+			if at := slices.IndexFunc(printed, func(offset int64) bool { return offset >= tried }); at >= 0 {
+				first = printed[at]
+			}
+			events = []string{fmt.Sprint("abort ", first, " ", topic), "wait 1"}
 		}
 		if err := o.play(events...); err != nil {
 			return err
