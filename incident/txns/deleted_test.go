@@ -2,7 +2,14 @@ package txns_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+
+	"kafsck/incident"
+	"kafsck/incident/finding"
+	"kafsck/incident/model"
+	"kafsck/incident/scenario"
+	"kafsck/incident/txns"
 )
 
 func TestDeletedRecordsOfAnOpenTransactionAreNotReadable(t *testing.T) {
@@ -18,4 +25,14 @@ func TestDeletedRecordsOfAnOpenTransactionAreNotReadable(t *testing.T) {
 			t.Errorf("with the log start %d, got %+v", c.logStart, x)
 		}
 	}
+}
+
+func TestAnEmptiedTransactionMayHangAfterAFault(t *testing.T) {
+	const emptied = "create 1,2 cleanup.policy=compact\nchange isr=1\nleader 2\nreplica 2 e0:0..2 ; batch base=2 records=0 lastdelta=0 pid=7 pepoch=0 seq=0 txn ; "
+	scenario.Rules[bool]{
+		{"The election has taken its marker", emptied + "records e1:3..5", true},
+		{"The cleaner can have removed its marker", emptied + "records e1:4..6", false},
+	}.Check(t, incident.Options{Compare: true, Transactions: true}, func(p *model.Partition) bool {
+		return slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == txns.HangingTransaction })
+	})
 }

@@ -248,7 +248,7 @@ func (j *hanging) precedesLostEnd(c *model.Copy, x *OpenTransaction, ms int64) b
 // start after a crash, the plan and the closing check deal with the open transactions.
 func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
 	written := c.EpochAt(max(x.Last, x.First)) // -1 if retention has passed it
-	isCleaned := x.Batches > 0 && x.Records == 0
+	isCleaned := x.isEmptied() && (x.Gap || x.Emptied >= 0) // otherwise the cleaner has not removed the marker
 	if !isCleaned && j.hasCrashedWithCoordinator(c) {
 		return "a crash"
 	}
@@ -301,9 +301,9 @@ func (j *hanging) uncertain(c *model.Copy, x *OpenTransaction) string {
 	switch {
 	case x.Damaged:
 		return "part of the log after the transaction's first offset is damaged, and its marker may have been there"
-	case x.Batches > 0 && x.Records == 0 && x.Emptied >= 0:
+	case x.isEmptied() && x.Emptied >= 0:
 		return fmt.Sprintf("the transaction has ended, because the log cleaner removed its records and emptied its marker at offset %d. Kafka treats it as open only if it has to read the log again", x.Emptied)
-	case x.Batches > 0 && x.Records == 0:
+	case x.isEmptied():
 		return "the transaction has ended, because the log cleaner removed its records. Kafka treats it as open only if it has to read the log again"
 	case x.Mixed:
 		return "its producer wrote non-transactional records while the transaction was open, which a broker rejects (InvalidTxnStateException)"

@@ -37,8 +37,12 @@ func (x *OpenTransaction) IsProvedCommitted() bool {
 	return x.Decision == "commit" && x.HasProvedOutcome()
 }
 
-// IsDeleted reports whether all records of the transaction are below the log start.
-func (x *OpenTransaction) IsDeleted() bool { return max(x.First, x.Last) < x.ReadableFrom }
+// IsDeleted reports whether all records of the transaction are below the log start, or were removed by the cleaner.
+func (x *OpenTransaction) IsDeleted() bool {
+	return max(x.First, x.Last) < x.ReadableFrom || (x.isEmptied() && !x.FromSnapshot)
+}
+
+func (x *OpenTransaction) isEmptied() bool { return x.Batches > 0 && x.Records == 0 }
 
 // HasCommittedRecords reports whether an abort would hide records that consumers should get.
 func (x *OpenTransaction) HasCommittedRecords() bool { return x.Decision == "commit" && !x.IsDeleted() }
