@@ -48,7 +48,7 @@ func (w *Watcher) loadEarlierTransactions() error {
 	return nil
 }
 
-// forgetEndedBelowStart removes the transactions that lack their marker, but cannot block a consumer. Kafka replays no batch
+// forgetEndedBelowStart removes the transactions that have lost their marker, but cannot block a consumer. Kafka replays no batch
 // below the log start (UnifiedLog.rebuildProducerState), so it has such a transaction open only if its newest snapshot says so.
 func (w *Watcher) forgetEndedBelowStart() error {
 	l := w.log
@@ -59,7 +59,12 @@ func (w *Watcher) forgetEndedBelowStart() error {
 	newest := lists.Last(snapshots)
 	below := min(l.CheckpointedStart, newest.BaseOffset)
 	ended := maps.Clone(w.open)
-	maps.DeleteFunc(ended, func(_ int64, t *Transaction) bool { return t.FromSnapshot || t.Last >= below })
+	maps.DeleteFunc(ended, func(_ int64, t *Transaction) bool {
+		w.noteInterruptions(t)
+		// A marker that was never written is missing on the other replicas too, whose snapshots can differ.
+		mayHaveHadMarker := t.Gap || t.Damaged
+		return !mayHaveHadMarker || t.FromSnapshot || t.Last >= below
+	})
 	if len(ended) == 0 {
 		return nil
 	}
