@@ -247,7 +247,7 @@ func (j *hanging) precedesLostEnd(c *model.Copy, x *OpenTransaction, ms int64) b
 // laterFault names a fault that followed the last record of x, and after which the log has gone on, or returns "". Before the
 // start after a crash, the plan and the closing check deal with the open transactions.
 func (j *hanging) laterFault(c *model.Copy, x *OpenTransaction) string {
-	written := c.EpochAt(max(x.Last, x.First)) // -1 if retention has passed it
+	written := c.EpochAt(max(x.Last, x.First))              // -1 if retention has passed it
 	isCleaned := x.isEmptied() && (x.Gap || x.Emptied >= 0) // otherwise the cleaner has not removed the marker
 	if !isCleaned && j.hasCrashedWithCoordinator(c) {
 		return "a crash"
