@@ -216,6 +216,7 @@ func txnsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir
 			}
 			j.TimedOutTransactions(p, timedOut)
 			j.Transactions(p, tx)
+			j.Remedies(p, clients.Remedies(s.paths, p, tx))
 			j.Missed(p, func(m *model.Missed) bool { return slices.Contains(tx.Missed, m) })
 		},
 		text: func() (func(*model.Partition), func() error) {

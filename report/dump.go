@@ -197,7 +197,7 @@ func (d *dumpJSON) Other(name, says string) {
 }
 
 func (d *dumpJSON) Failed(path string, err error) {
-	d.out.Line(errorLine{"error", path, err.Error()})
+	d.out.Line(errorLine{"error", path, err.Error(), false})
 }
 
 func (d *dumpJSON) Notes(notes []logdir.Note) { d.out.Notes(notes) }

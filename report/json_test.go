@@ -3,11 +3,15 @@ package report
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
 	"strings"
 	"testing"
 
+	"kafsck/internal/exit"
 	"kafsck/internal/visible"
+	"kafsck/logdir"
+	"kafsck/repair/apply"
 )
 
 // A reader with floating point numbers would see 2^53+1 as 2^53.
@@ -71,7 +75,7 @@ func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space left
 
 func TestFailedWriteIsKept(t *testing.T) {
 	j := NewJSON(fullDisk{}, "ls", "v1")
-	j.Line(errorLine{"error", "p", "m"})
+	j.Line(errorLine{"error", "p", "m", false})
 	if j.Err() == nil {
 		t.Error("the failed write is forgotten")
 	}
@@ -83,11 +87,22 @@ func isPrintable(s string) bool { return visible.Escape(s) == s }
 func TestAsciiControls(t *testing.T) {
 	var b strings.Builder
 	j := NewJSON(&b, "ls", "v1")
-	j.Line(errorLine{"error", "a\x1b\u009b\u202e\x7f<>&é\U000e0041", "x"})
+	j.Line(errorLine{"error", "a\x1b\u009b\u202e\x7f<>&é\U000e0041", "x", false})
 	want := `{"type":"kafsck","schema":1,"command":"ls","version":"v1"}
 {"type":"error","path":"a\u001b\u009b\u202e\u007f<>&é\udb40\udc41","message":"x"}
 `
 	if b.String() != want {
 		t.Errorf("got  %q\nwant %q", b.String(), want)
+	}
+}
+
+func TestAnErrorLineSaysWhetherAVerificationHasFailed(t *testing.T) {
+	unverified := &exit.Failure{Err: fmt.Errorf("%w. Nothing was changed", &apply.Failed{Where: "t-0", What: "a batch is missing"})}
+	for err, want := range map[error]bool{unverified: true, errors.New("input/output error"): false} {
+		var out strings.Builder
+		NewJSON(&out, "repair", "v1").Errors([]logdir.PathError{{Path: "data", Err: err}})
+		if strings.Contains(out.String(), `"failedVerification":true`) != want {
+			t.Errorf("%v: got %s", err, out.String())
+		}
 	}
 }

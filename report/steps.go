@@ -21,6 +21,10 @@ type stepLine struct {
 	Optional  bool                `json:"optional,omitempty"`
 	Condition *decision.Condition `json:"condition,omitempty"`
 	Decisions []decision.Start    `json:"decisions,omitempty"`
+	Finding   *steps.Finding      `json:"finding,omitempty"`
+	Evidence  *steps.Evidence     `json:"evidence,omitempty"`
+	Awaits    steps.Event         `json:"awaits,omitempty"`
+	Obstacle  decision.Obstacle   `json:"obstacle,omitempty"`
 }
 
 // Steps writes a line for each step of a runbook.
@@ -30,6 +34,7 @@ func (j *JSON) Steps(list steps.List) {
 		return
 	}
 	for i, s := range list {
-		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead), s.File, s.IsLater, s.Optional, s.Condition, s.Decisions})
+		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead),
+			s.File, s.IsLater, s.Optional, s.Condition, s.Decisions, s.Finding, s.Evidence, s.Awaits, s.Obstacle})
 	}
 }

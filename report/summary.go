@@ -1,10 +1,13 @@
 package report
 
 import (
+	"errors"
+
 	"kafsck/format/manifest"
 	"kafsck/incident/commitment"
 	"kafsck/incident/finding"
 	"kafsck/logdir"
+	"kafsck/repair/apply"
 	"kafsck/report/page"
 	"kafsck/verdict"
 )
@@ -112,14 +115,16 @@ func (j *JSON) Notes(notes []logdir.Note) {
 }
 
 type errorLine struct {
-	Type    string `json:"type"`
-	Path    string `json:"path"`
-	Message string `json:"message"`
+	Type       string `json:"type"`
+	Path       string `json:"path"`
+	Message    string `json:"message"`
+	Unverified bool   `json:"failedVerification,omitempty"`
 }
 
 // Errors writes what could not be read.
 func (j *JSON) Errors(list []logdir.PathError) {
 	for _, e := range list {
-		j.Line(errorLine{"error", e.Path, e.Err.Error()})
+		_, isUnverified := errors.AsType[*apply.Failed](e.Err)
+		j.Line(errorLine{"error", e.Path, e.Err.Error(), isUnverified})
 	}
 }

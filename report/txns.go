@@ -3,7 +3,9 @@ package report
 import (
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
+	"kafsck/internal/lists"
 	"kafsck/replica/transactions"
+	"kafsck/report/clients"
 	"kafsck/report/jsonline"
 )
 
@@ -97,6 +99,21 @@ func (j *JSON) Transactions(p *model.Partition, tx *txns.Transactions) {
 	for _, c := range tx.Contrary {
 		j.Line(markerConflictLine{jsonline.AboutPartition("marker-conflict", p), c.Offset, []markerSide{
 			{brokerOf(c.A.Broker), c.OfA.ProducerID, string(c.OfA.State)}, {brokerOf(c.B.Broker), c.OfB.ProducerID, string(c.OfB.State)}}})
+	}
+}
+
+type remedyLine struct {
+	subject
+	ProducerID int64    `json:"producerId"`
+	From       int64    `json:"from"`
+	Commands   []string `json:"commands"`
+}
+
+// Remedies writes the commands that end the hanging transactions of a partition.
+func (j *JSON) Remedies(p *model.Partition, list []clients.Remedy) {
+	for _, r := range list {
+		commands := lists.Without([]string{r.Export, r.Abort, r.Restore}, func(command string) bool { return command == "" })
+		j.Line(remedyLine{jsonline.AboutPartition("transaction-remedy", p), r.ProducerID, r.First, commands})
 	}
 }
 

@@ -31,6 +31,7 @@ type verdictLine struct {
 	Unseen      verdict.Unseen   `json:"unseen,omitzero"`
 	Start       []decision.Start `json:"start,omitempty"`
 	Done        bool             `json:"done,omitempty"`
+	OnlyStart   bool             `json:"onlyHoldsStart,omitempty"`
 }
 
 type totalsLine struct {
@@ -100,7 +101,7 @@ func verdictLineOf(c *verdict.Case) verdictLine {
 	first := narrate.Headlines(c)[0]
 	class := max(c.Class(), first.Class)
 	l := verdictLine{"verdict", class.String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen, nil, false}
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), "", c.LeftOut, nil, c.Unseen, nil, false, first.StartWarning}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}

@@ -33,7 +33,7 @@ var notCodes = slices.Concat(
 	// What kafsck recover says to its own parts.
 	strings.Fields("task.Verb restorecall.Flag restorecall.Want restorecall.Outcome agent.Collect agent.Apply agent.Status agent.Logs remote.Serve remote.Print remote.Ping"),
 	// Values that are reported in other words, or not at all.
-	strings.Fields("anomaly.Kind bundle.SizeLimit bundle.Stop check.Kind check.Scope commitment.Acked clusterstate.Origin restore.Check restore.Choice closing.Fate"),
+	strings.Fields("anomaly.Kind bundle.SizeLimit bundle.Stop check.Kind check.Scope commitment.Acked clusterstate.Origin restore.Check restore.Choice closing.Fate steps.Event"),
 )
 
 var (

@@ -79,6 +79,12 @@ type Step struct {
 	Asks string `json:"-"`
 	// Condition is what the step checks before a start or a stop, or nil.
 	Condition *decision.Condition `json:"-"`
+	// Finding is the one that the step corrects, Evidence says where its new copies go, Awaits is what has to happen
+	// before it, and Obstacle is what it leaves to a person. Text says the same, but no program may read that.
+	Finding  *Finding          `json:"-"`
+	Evidence *Evidence         `json:"-"`
+	Awaits   Event             `json:"-"`
+	Obstacle decision.Obstacle `json:"-"`
 	// Decisions are those on the Brokers of a KeepStopped or a Start step. Each node has one in a list.
 	Decisions []decision.Start `json:"-"`
 	// Why is the reason for a KeepStopped step, which the first line of an answer gives. It is "" once Text has the reason.

@@ -81,7 +81,7 @@ func (r *runbook) verdictOnNextEvidence() string {
 
 // onceResent is the choice to get records back in some other way than by a restore.
 func (r *runbook) onceResent() steps.Alternative {
-	return steps.Alternative{Text: "If their producers can send them again, with the same keys, values and timestamps, have them do that. " + r.newEvidence() + " Then run:",
+	return steps.Alternative{Text: "If their producers can send them again, with the same keys, values and timestamps, have them do that. " + askFor(r.newEvidence()) + " Then run:",
 		Command: r.verdictOnNextEvidence()}
 }
 
@@ -183,13 +183,13 @@ func (r *runbook) close() {
 	case isOpen && x != nil && r.hasPermanentLoss():
 		// A second fault has happened during the recovery. The check accounts for it once this evidence is an earlier round.
 		// That takes copies, because the brokers' own directories add no round.
-		r.closeAfter("The later fault is now part of this incident. Put " + r.nextRound())
+		r.closeOn(steps.Evidence{Folder: r.Folder.NextEvidence}, "The later fault is now part of this incident. ")
 	case isOpen && r.hasFailedToClose() && r.restart.AwaitsTruncation:
 		// This cannot repeat for long, because a follower that does not truncate leaves the ISR.
 		r.closeOnNewInputs("A follower was copied just after a change of leader. It truncates its log by itself. ")
 	case isOpen && r.hasFailedToClose():
 		// The operator has run --close, and it has failed on damage for which there is no step. It would fail again.
-		r.add(steps.Manual, "decide on the remaining damage", nil, "No step of kafsck removes what the verdict names above, and the incident stays open until it is gone. Correct it by hand. %s", r.newEvidence())
+		r.add(steps.Manual, "decide on the remaining damage", nil, "No step of kafsck removes what the verdict names above, and the incident stays open until it is gone. Correct it by hand. %s", askFor(r.newEvidence()))
 	case isOpen && r.Case.Class() == verdict.Warning && r.list.Has(steps.Inspect):
 		// Only warnings are left, which no plan repairs. They would fail every closing check.
 		s := r.add(steps.Close, closeTitle, nil, "If those warnings need no action, close the incident with them.")
@@ -233,10 +233,12 @@ func (r *runbook) addClosingCheck(again func(verb string, extra ...string) strin
 }
 
 // closeOnNewInputs adds the steps that run the closing check on new copies.
-func (r *runbook) closeOnNewInputs(why string) { r.closeAfter(why + r.newEvidence()) }
+func (r *runbook) closeOnNewInputs(why string) { r.closeOn(r.newEvidence(), why) }
 
-func (r *runbook) closeAfter(copying string) {
-	r.add(steps.Copy, closeTitle, nil, "%s", copying).Task = new(task.Collect)
+func (r *runbook) closeOn(e steps.Evidence, why string) {
+	s := r.addCopy(closeTitle, nil, e)
+	s.Text = why + s.Text
+	s.Task = new(task.Collect)
 	r.addClosingCheck(r.onNewEvidence(r.Folder.NextEvidence))
 }
 

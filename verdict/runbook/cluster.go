@@ -188,6 +188,7 @@ func (r *runbook) awaitSync() {
 			Instead = []steps.Alternative{{Text: "If it is only throttled or busy, wait, and run this again:", Command: r.Again(""), Repeats: true}}
 	case len(a.With(model.AskedCatchingUp)) > 0:
 		r.list = append(r.list, Repeat("Wait, and run this again.", r.Again("")))
+		lists.LastOrNil(r.list).Awaits = steps.CatchUp
 	case r.Unfiltered != "":
 	case a.HasOtherDisks || len(a.NotOnDisk) > 0:
 		r.add(steps.AddInput, "add the other log directories", nil, "Run this again on all log directories of %s.", a.Broker.Label())

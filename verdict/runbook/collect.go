@@ -23,7 +23,9 @@ const maxSupplements = 2
 // those that an extension needs come first. The others only add detail, so no later list waits for them.
 func (r *runbook) collectTails(holders []model.BrokerRef) (ends bool) {
 	if r.Attempts.HadNoEffect(attempts.Supplement) {
-		r.add(steps.Copy, "copy again", nil, "A broker no longer has the records that its bundle lists, perhaps because it has started. %s", r.newEvidence()).Task = new(task.Collect)
+		s := r.addCopy("copy again", nil, r.newEvidence())
+		s.Text = "A broker no longer has the records that its bundle lists, perhaps because it has started. " + s.Text
+		s.Task = new(task.Collect)
 		return r.runAgain()
 	}
 	x := &r.Case.Extension
@@ -139,8 +141,9 @@ func (r *runbook) compareKeys() (ends bool) {
 	if len(r.Case.Visits) > 0 && r.Attempts.Count(attempts.Supplement) < maxSupplements {
 		r.collectTails(nil)
 	} else {
-		s := r.add(steps.Copy, "copy again", r.Case.Seen.Brokers, "The bundles lack the keys of %s. %s Give collect %s, and no --quick.",
-			words.Few(names, examples), r.newInputs(), visible.Command(repeated("--whole", names)...))
+		s := r.addCopy("copy again", r.Case.Seen.Brokers, r.newInputs())
+		s.Text = fmt.Sprintf("The bundles lack the keys of %s. %s Give collect %s, and no --quick.",
+			words.Few(names, examples), s.Text, visible.Command(repeated("--whole", names)...))
 		s.Task = &task.Collect{InFull: true, Whole: names}
 		r.runAgain()
 	}

@@ -217,7 +217,7 @@ func (r *runbook) stopFor(c *predict.Course) {
 	if stop := verdict.BrokerRefs(c.Stop...); len(stop) > 0 {
 		r.add(steps.Stop, "stop "+narrate.Brokers(stop), stop, "Stop %s. This affects all %s partitions, but an unclean election works only on a partition without a leader.",
 			narrate.Brokers(stop), words.Plural(len(stop), "its", "their"))
-		r.add(steps.Copy, "copy again", stop, "%s The new copy of %s has what was written since.", r.newInputs(), narrate.Brokers(stop))
+		r.addCopy("copy again", stop, r.newInputs()).Text += " The new copy of " + narrate.Brokers(stop) + " has what was written since."
 	}
 	held := r.heldVoters(c)
 	if short := c.Majority() - len(c.Voters) + len(held) + c.DeadVoters; len(held) > 0 && short > 0 {

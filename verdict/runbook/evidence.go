@@ -199,31 +199,14 @@ func GoOn(command string) steps.Step {
 // copyAndRunAgain is like runAgain, but first asks for new copies. It is used when an earlier step changes the brokers'
 // own disks.
 func (r *runbook) copyAndRunAgain(flags ...string) (ends bool) {
-	wait := ""
-	if last := lists.LastOrNil(r.list); last != nil && last.Kind == steps.Stop && len(last.Brokers) > 0 { // a shutdown still changes the files
-		wait = "Wait until " + narrate.Brokers(verdict.BrokerRefs(last.Brokers...)) + words.Plural(len(last.Brokers), " is", " are") + " down. "
+	last := lists.LastOrNil(r.list)
+	s := r.addCopy("copy again", nil, r.newInputs())
+	s.Task = new(task.Collect)
+	if last != nil && last.Kind == steps.Stop && len(last.Brokers) > 0 { // a shutdown still changes the files
+		s.Text = "Wait until " + narrate.Brokers(verdict.BrokerRefs(last.Brokers...)) + words.Plural(len(last.Brokers), " is", " are") + " down. " + s.Text
+		s.Awaits = steps.Shutdown
 	}
-	r.add(steps.Copy, "copy again", nil, "%s%s", wait, r.newInputs()).Task = new(task.Collect)
 	return r.runAgain(flags...)
-}
-
-// newInputs says where newer copies or bundles go, if no broker has started since the inputs were taken.
-func (r *facts) newInputs() string {
-	if !r.Folder.isOnDisk() {
-		return "If the inputs are copies or bundles, replace them with new ones."
-	}
-	return r.newEvidence()
-}
-
-// newEvidence says where the inputs go that are to be compared with the present ones.
-func (r *facts) newEvidence() string {
-	f := r.Folder
-	readsOriginals := f.Outside && f.isOnDisk()
-	return words.If(readsOriginals, "Unless the inputs are the brokers' own directories, put", "Put") + " " + r.nextRound()
-}
-
-func (r *facts) nextRound() string {
-	return "new bundles or copies of all nodes into a new folder, " + r.Folder.NextEvidence + "."
 }
 
 // inputsPlace says where a further input goes.

@@ -40,6 +40,7 @@ func (r *runbook) byHand(f *finding.Finding) {
 	}
 	place := narrate.Place(f.At.Partition, f.At.Broker, r.Metadata.Controllers)
 	s := r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
+	s.Finding = identify(f)
 	if verdict.IsOptionalRepair(f) {
 		s.Text += " This step is optional, because Kafka works without that repair."
 		s.Optional = true
@@ -47,6 +48,15 @@ func (r *runbook) byHand(f *finding.Finding) {
 	if f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Warning && len(s.Brokers) > 0 {
 		s.Instead = []steps.Alternative{r.alternative("If they were removed on purpose, and all replicas may delete those records:", task.Verdict, "--freed", f.At.Broker)}
 	}
+}
+
+// identify returns what a step tells a program about its finding.
+func identify(f *finding.Finding) *steps.Finding {
+	x := &steps.Finding{Code: string(f.Code), Partition: f.At.Partition, Unrepairable: f.Unrepairable}
+	if f.At.From >= 0 && f.At.To > f.At.From {
+		x.From, x.To = new(f.At.From), new(f.At.To)
+	}
+	return x
 }
 
 // onlyCorrection returns the finding that no plan repairs, if there is exactly one. A warning may need no action, so it
@@ -117,8 +127,11 @@ func (r *runbook) correctAfterStart(f *finding.Finding) {
 	switch {
 	case r.isCorrectedByStart(f):
 	case isMarkedForDeletion(f) && r.check() != nil:
-		r.add(steps.Copy, "copy again", nil, "Wait until broker %s has removed %s, which takes a minute by default. %s", f.At.Broker, path.Base(f.At.File), r.newInputs()).
-			Task = &task.Collect{After: time.Minute}
+		s := r.addCopy("copy again", nil, r.newInputs())
+		s.Text = fmt.Sprintf("Wait until broker %s has removed %s, which takes a minute by default. %s", f.At.Broker, path.Base(f.At.File), s.Text)
+		s.Finding = identify(f)
+		s.Awaits = steps.Removal
+		s.Task = &task.Collect{After: time.Minute}
 	case !r.isStopped(f):
 		first := len(r.list)
 		r.byHand(f)

@@ -161,7 +161,9 @@ func repeated(flag string, values []string) (flags []string) {
 // verdictOnNewInputs returns the steps that get the verdict on new copies. stopped adds that all brokers are down.
 func verdictOnNewInputs(why string, c *plan.Continuation, stopped bool) (list steps.List) {
 	into := words.If(c.Incident == "", newCopies, c.Evidence)
-	addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a new folder, %s.", why, into).Task = new(task.Collect)
+	copying := addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a new folder, %s.", why, into)
+	copying.Evidence = &steps.Evidence{Folder: into}
+	copying.Task = new(task.Collect)
 	s := checkStep("them", []string{newCopies}, c, stopped)
 	s.Task = verdictTask() // the flags of c may come from a plan file
 	if stopped {

@@ -97,7 +97,9 @@ func (r *runbook) formatVoters(o *model.QuorumOutage) {
 			Command: r.Again("repair", "plan", "--controller", "ID@HOST:PORT", "--out", r.Out(planFile))}}
 	}
 	r.removeLostAndFound(dead)
-	r.add(steps.Copy, "copy again", dead, "%s They must now include %s.", r.newInputs(), r.nodes(dead)).Task = new(task.Collect)
+	s := r.addCopy("copy again", dead, r.newInputs())
+	s.Text += " They must now include " + r.nodes(dead) + "."
+	s.Task = new(task.Collect)
 	r.runAgain()
 }
 

@@ -101,7 +101,8 @@ func (r *runbook) giveDirectories() {
 	r.add(steps.Manual, "give each replica its directory", node,
 		"Broker %d has no directory of %s. If Kafka elects it, the other replicas are emptied. %s each such directory to %s from the longest replica, which kafsck epochs shows, and take new copies. "+
 			"A directory does not include its log start, so that broker can serve records which a client had deleted.",
-		broker, words.Some(partitions, maxNamed), words.If(hasNewDisk, "Copy", "If one of its disks was left out, add that. Otherwise copy"), words.If(hasNewDisk, "its new disk", "it"))
+		broker, words.Some(partitions, maxNamed), words.If(hasNewDisk, "Copy", "If one of its disks was left out, add that. Otherwise copy"), words.If(hasNewDisk, "its new disk", "it")).
+		Obstacle = decision.MissingDirectory
 	r.runAgain()
 }
 

@@ -45,7 +45,8 @@ func (r Replan) steps(c *Commands) (list steps.List) {
 		inputs = f.Path
 	}
 	addTo(&list, steps.Stop, "stop the brokers", nil, "Stop all brokers. Dedicated controllers and ZooKeeper may keep running.")
-	addTo(&list, steps.Copy, "copy the log directories", nil, "%s of every node into a new folder, %s.", words.If(r.Bundles, "Collect a bundle", "Copy the log directories"), into)
+	addTo(&list, steps.Copy, "copy the log directories", nil, "%s of every node into a new folder, %s.", words.If(r.Bundles, "Collect a bundle", "Copy the log directories"), into).
+		Evidence = &steps.Evidence{Folder: into}
 	s := addTo(&list, steps.Plan, "plan the adoption", nil, "Plan the adoption.")
 	s.Command, s.Continues = visible.Command(append(parts, "--stopped", "--out", c.Out(planFile), inputs)...), true
 	return list

@@ -97,7 +97,7 @@ func (r *runbook) observeStart() {
 		return
 	}
 	const title = "check the start"
-	s := r.add(steps.Copy, title, nil, "%s", r.newEvidence())
+	s := r.addCopy(title, nil, r.newEvidence())
 	s.Task = new(task.Collect)
 	s.ChecksStart = true
 	s = r.add(steps.Inspect, title, nil, "See what the running cluster lacks. This prints the remaining steps.")

@@ -100,7 +100,7 @@ func (r *facts) whyNotExported() string {
 
 // onceRenewed is the choice to go on with new evidence after what text says.
 func (r *runbook) onceRenewed(text string) steps.Alternative {
-	return steps.Alternative{Text: text + " " + r.newInputs() + " Then run:", Command: r.goOn(""), Task: &task.Run{Verb: task.Verdict, Anew: true}}
+	return steps.Alternative{Text: text + " " + askFor(r.newInputs()) + " Then run:", Command: r.goOn(""), Task: &task.Run{Verb: task.Verdict, Anew: true}}
 }
 
 func stopOf(b model.BrokerRef) attempts.Attempt { return attempts.Stop(b.ID) }
@@ -116,7 +116,7 @@ func (r *runbook) endOnFutileStops(brokers []model.BrokerRef) (ends bool) {
 		"%s not repaired the files of %s. Until that is done, the incident stays open, and an election can expose the damage to consumers.", cause, narrate.Brokers(brokers))
 	s.Instead = []steps.Alternative{
 		r.replaceReplica(),
-		{Text: "Or stop " + narrate.Brokers(brokers[:1]) + " once more, if you have removed the cause. " + r.newInputs() + " Then run:", Command: r.goOn("", Progress{Down: ids(brokers[:1])}.Flags()...)},
+		{Text: "Or stop " + narrate.Brokers(brokers[:1]) + " once more, if you have removed the cause. " + askFor(r.newInputs()) + " Then run:", Command: r.goOn("", Progress{Down: ids(brokers[:1])}.Flags()...)},
 	}
 	return true
 }

@@ -3,6 +3,7 @@ package runbook
 import (
 	"slices"
 
+	"kafsck/internal/decision"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/task"
@@ -80,7 +81,8 @@ func (r *runbook) settleTorn() (ends bool) {
 		s := r.add(steps.Manual, "decide on the undetermined records", nil,
 			"%d rounds of copies from running brokers have not shown whether %s lost records. More of them are unlikely to help, and the incident stays open until that is known.",
 			rounds, words.Count(r.tornCopies(), "partition has", "partitions have"))
-		s.Instead = append(r.offerOutage("To settle it, which takes an outage, stop all brokers. "+r.newInputs()+" Then run:"),
+		s.Obstacle = decision.Undetermined
+		s.Instead = append(r.offerOutage("To settle it, which takes an outage, stop all brokers. "+askFor(r.newInputs())+" Then run:"),
 			r.onceRenewed("Or pause the producers of those partitions, and wait until the log cleaner is idle."))
 		return true
 	}

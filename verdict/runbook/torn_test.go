@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/scenario"
+	"kafsck/internal/decision"
 	"kafsck/internal/steps"
 	"kafsck/verdict"
 	"kafsck/verdict/attempts"
@@ -40,8 +41,12 @@ func TestTornCopiesEndInADecision(t *testing.T) {
 			commands.Exports = []verdict.Export{{File: "f/lost.jsonl"}}
 		}
 		list := runbook.Steps(runbook.StateOf(inc, c, commands))
-		if next := list.Next(); next < 0 || list[next].Kind != row.want {
-			t.Errorf("%s: the steps are %v", row.rule, list)
+		next := list.Next()
+		if next < 0 || list[next].Kind != row.want {
+			t.Fatalf("%s: the steps are %v", row.rule, list)
+		}
+		if got := list[next].Obstacle; (got == decision.Undetermined) != (row.want == steps.Manual) {
+			t.Errorf("%s: the obstacle is %q", row.rule, got)
 		}
 	}
 }

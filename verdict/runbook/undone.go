@@ -37,6 +37,7 @@ func (r *runbook) chooseStart(f *finding.Finding) {
 	broker := verdict.BrokerNamed(f.At.Broker)
 	s := r.add(steps.Manual, "choose the log start", broker, "Find out whether a client had deleted %s of %s. They go on all replicas once %s leads.",
 		words.Offsets(f.At.From, f.At.To), f.At.Partition, narrate.Brokers(broker))
+	s.Finding = identify(f)
 	name, _ := logdir.ParseDirName(f.At.Partition) // replicas are compared only under the names that Kafka gives them
 	s.Instead = []steps.Alternative{
 		r.lowerStart(f),
