@@ -8,6 +8,7 @@ import (
 
 	"kafsck/format/restorecall"
 	"kafsck/internal/historytest"
+	"kafsck/internal/steps"
 )
 
 // This file has the operator with the disks of one broker and --bootstrap-server.
@@ -70,7 +71,7 @@ func (o *operator) followAsking() error {
 // waits reports whether a step only repeats a command until something has changed.
 func waits(s step) bool {
 	repeats := s.Kind == "inspect" && s.Continues
-	return repeats && (s.Condition.Kind != "" || strings.HasPrefix(s.Text, "Wait"))
+	return repeats && (s.Condition.Kind != "" || s.Awaits == steps.CatchUp)
 }
 
 // waitOnce gives the cluster more time than a session or a refetch takes. If the step comes again, somebody else has to act.

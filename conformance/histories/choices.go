@@ -1,10 +1,11 @@
 package main
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"kafsck/incident/finding"
+	"kafsck/internal/decision"
 	"kafsck/internal/historytest"
 )
 
@@ -25,19 +26,19 @@ type choice struct {
 	isAt   func(o *operator) bool
 }
 
-// saying matches a step of a kind by its text.
-func saying(kind, pattern string) func(*operator) bool {
-	text := regexp.MustCompile(pattern)
-	return func(o *operator) bool { return o.lastStep.Kind == kind && text.MatchString(o.lastStep.Text) }
-}
-
 var realChoices = []choice{
 	{"One disk cannot show what is lost after an unclean election, or who may start while the others are down too.", needsOtherDisks},
 	{"The cluster shows that the start has to wait for another node, or for another disk.", awaitsOthers},
 	{"The only disk is empty, which is either a dead disk or a missing mount.", asksForOnlyDisk},
-	{"A remote segment of a lost fork may be the last copy of its records, and kafsck cannot fetch it.", saying("manual", `^For remote-segment-not-in-lineage\b`)},
-	{"Only an outage tells a gap in a running broker's log from a segment that was deleted during the copy.", saying("manual", `rounds of copies from running brokers`)},
+	{"A remote segment of a lost fork may be the last copy of its records, and kafsck cannot fetch it.", stopsAtLostRemoteSegment},
+	{"Only an outage tells a gap in a running broker's log from a segment that was deleted during the copy.", stopsAtUndetermined},
 }
+
+func stopsAtLostRemoteSegment(o *operator) bool {
+	return o.lastStep.Finding.Code == finding.RemoteSegmentNotInLineage
+}
+
+func stopsAtUndetermined(o *operator) bool { return o.lastStep.Obstacle == decision.Undetermined }
 
 func asksForOnlyDisk(o *operator) bool {
 	return o.lastStep.Kind == "add-input" && len(o.Brokers) == 1 && !o.history.Orders().Brokers[0].HasLog()

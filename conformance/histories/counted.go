@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// many names the histories of ".ci/full histories-many". Most have several faults, so their failures are stored and counted.
+// many names the histories of ".ci/full many-histories". Most have several faults, so their failures are stored and counted.
 const (
 	many        = "many"
 	manySeeds   = "1-5000"

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 
 	"kafsck/internal/historytest"
 )
@@ -19,23 +18,24 @@ var beforeFlag = regexp.MustCompile(`--before \S+`)
 // copyAsAsked takes new evidence of all nodes, some seconds after the last.
 func (o *operator) copyAsAsked(s step, rest []step) error {
 	wait := "wait 6"
-	if strings.HasPrefix(s.Text, "Wait until") {
-		wait = "wait 65" // for Kafka to remove a deleted file
+	if s.Awaits != "" {
+		wait = "wait 65"
 	}
 	if err := o.play(wait); err != nil {
 		return err
 	}
-	named := newFolder.FindString(s.Text)
+	named := newFolder.FindString(s.Evidence.Folder)
 	if named == "" && len(rest) > 0 {
 		named = newFolder.FindString(beforeFlag.ReplaceAllString(rest[0].Command, ""))
 	}
+	needsCopies := s.Evidence.Folder != "" && !s.Evidence.UnlessOriginals
 	rounds, err := filepath.Glob(filepath.Join(o.desk, "incident-1", "evidence-*[0-9]"))
 	switch {
 	case err != nil:
 		return err
 	case named != "":
 		return o.takeEvidence(named)
-	case !o.hasCopied && !strings.Contains(s.Text, "Put new "):
+	case !o.hasCopied && !needsCopies:
 		return nil // kafsck reads the brokers' own directories again.
 	case len(rounds) > 0:
 		return o.takeEvidence(fmt.Sprint("incident-1/evidence-", countRounds(rounds)+1))

@@ -127,12 +127,11 @@ func (o *operator) kafsck(args ...string) (historytest.Output, error) {
 	return out, o.noteEffects(out)
 }
 
-// failedVerification is how kafsck says that the result of a plan is not what the plan has promised.
-const failedVerification = "does not match the plan"
-
 // wantVerified is the law that every plan passes its verification.
 func (o *operator) wantVerified(out historytest.Output) bool {
-	fails := strings.Contains(out.Stderr, failedVerification)
+	type failure struct{ FailedVerification bool }
+	failures, _ := historytest.Lines[failure](out, "error") // the operator has read these lines before
+	fails := slices.Contains(failures, failure{true})
 	if fails {
 		o.result.Violate("step/verification", "a plan fails its verification: %s", out.Stderr)
 	}

@@ -8,13 +8,15 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
+	"kafsck/incident/finding"
+	"kafsck/internal/decision"
 	"kafsck/internal/historytest"
+	"kafsck/internal/steps"
 )
 
-// step is a line of the type "step".
+// step is a line of the type "step". Its Text goes into the transcript, and tells one step from another, but decides nothing.
 type step struct {
 	Kind, Command, Text, File            string
 	Brokers                              []int
@@ -24,9 +26,20 @@ type step struct {
 		Kind       string
 		Partitions []string
 	}
+	Finding  stepFinding
+	Evidence steps.Evidence
+	Awaits   steps.Event
+	Obstacle decision.Obstacle
 }
 
-type alternative struct{ Text, Command string }
+type alternative struct{ Command string }
+
+type stepFinding struct {
+	Code         finding.Code
+	Partition    string
+	To           int64
+	Unrepairable bool
+}
 
 // offers returns the alternative whose command has a flag, or "".
 func (s step) offers(flag string) string {
@@ -125,17 +138,13 @@ func (o *operator) answerAsOwner(s step) string {
 	return s.Instead[1].Command
 }
 
-var asksOnDeletion = regexp.MustCompile(`^Find out whether a client had deleted offsets? (?:\d+–)?(\d+) of (\S+)\. `)
-
 // answerOnDeletion returns the command for what the owners of the data know about a later log start, or "".
 func (o *operator) answerOnDeletion(s step) string {
-	m := asksOnDeletion.FindStringSubmatch(s.Text)
-	if m == nil {
+	if s.Finding.Code != finding.LogStartsDiffer {
 		return ""
 	}
-	last, _ := strconv.ParseInt(m[1], 10, 64) // it has only digits
-	isWanted := func(r historytest.Record) bool { return r.OnLeader && r.Offset <= last && !r.Deleted }
-	if slices.ContainsFunc(o.history.Truth.Partition(m[2]).Records, isWanted) {
+	isWanted := func(r historytest.Record) bool { return r.OnLeader && r.Offset < s.Finding.To && !r.Deleted }
+	if slices.ContainsFunc(o.history.Truth.Partition(s.Finding.Partition).Records, isWanted) {
 		return cmp.Or(s.offers("--only"), s.offers("--confirm"))
 	}
 	return s.offers("--freed")
@@ -182,17 +191,38 @@ func (o *operator) take(s step, rest []step) ([]step, error) {
 		return append(printed, rest...), nil // It can ask for more, such as an export.
 	}
 	if s.Kind == "abort" && strings.HasPrefix(s.Command, "kafsck txns ") {
-		return rest, o.runShownCommands(s)
+		return rest, o.takeRemedies(s)
 	}
 	return rest, nil
 }
 
-// shownCommand matches what the text of kafsck txns prints for a hanging transaction, without the checks and the form for old brokers.
-var shownCommand = regexp.MustCompile(`(?m)^    (kafsck export .*|kafsck-restore .*|kafka-transactions.sh .* --start-offset \d+)$`)
+// remedy is a line of the type "transaction-remedy".
+type remedy struct {
+	From     int64
+	Commands []string
+}
 
-// runShownCommands takes a step whose command prints further commands in its text.
-func (o *operator) runShownCommands(s step) error {
-	out, err := o.kafsck(strings.Fields(s.Command)[1:]...)
+// remedies runs kafsck txns with some arguments.
+func (o *operator) remedies(args ...string) ([]remedy, error) {
+	out, err := o.kafsck(append(args, "--json")...)
+	if err != nil {
+		return nil, err
+	}
+	return historytest.Lines[remedy](out, "transaction-remedy")
+}
+
+// runOnce leaves out a command that has run before, because copies from before an abort still show the transaction.
+func (o *operator) runOnce(s step, command string) error {
+	if slices.Contains(o.transcript, "$ "+command) {
+		return nil
+	}
+	_, err := o.runLine(s, command)
+	return err
+}
+
+// takeRemedies takes a step whose command is kafsck txns.
+func (o *operator) takeRemedies(s step) error {
+	remedies, err := o.remedies(strings.Fields(s.Command)[1:]...)
 	if err != nil {
 		return err
 	}
@@ -200,12 +230,11 @@ func (o *operator) runShownCommands(s step) error {
 	if err := o.play("wait 65"); err != nil {
 		return err
 	}
-	for _, shown := range shownCommand.FindAllStringSubmatch(out.Stdout, -1) {
-		if slices.Contains(o.transcript, "$ "+shown[1]) {
-			continue // Copies from before the abort still show the transaction.
-		}
-		if _, err := o.runLine(s, shown[1]); err != nil {
-			return err
+	for _, r := range remedies {
+		for _, command := range r.Commands {
+			if err := o.runOnce(s, command); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -266,10 +295,8 @@ func (o *operator) onEachBroker(s step) (lines []string, err error) {
 	return lines, nil
 }
 
-// onlyAdvises matches the steps on findings whose advice asks nothing of an operator who has given all disks.
-var onlyAdvises = regexp.MustCompile(`^For (retention-empties-log|prestart-file-stays|replicas-missing)\b`)
-
-var repeatsDeletion = regexp.MustCompile(`^For deletion-undone of (\w+)-0 .* below offset (\d+),`)
+// onlyAdvice has the findings whose steps ask nothing of an operator who has given all disks.
+var onlyAdvice = []finding.Code{finding.RetentionEmptiesLog, finding.PrestartFileStays, finding.ReplicasMissing}
 
 func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
 	brokers := slices.DeleteFunc(slices.Clone(s.Brokers), func(id int) bool { return !o.isBroker(id) })
@@ -300,19 +327,17 @@ func (o *operator) takeByHand(s step, rest []step) ([]step, error) {
 			return []step{o.again()}, o.copyAsAsked(s, nil)
 		}
 	case "manual":
-		if strings.Contains(s.Text, "from the longest replica") {
+		switch f := s.Finding; {
+		case s.Obstacle == decision.MissingDirectory:
 			return rest, o.copyLongestReplicas(brokers)
-		}
-		if m := asksOnDeletion.FindStringSubmatch(s.Text); m != nil { // choose has found no command for it
-			if !strings.Contains(s.Instead[0].Text, "replace that directory") {
-				return o.stopFirst(s, brokers)
-			}
-			return []step{o.again()}, o.replaceByLeaders(m[2], brokers[0])
-		}
-		if m := repeatsDeletion.FindStringSubmatch(s.Text); m != nil {
-			return rest, errors.Join(o.deleteRecords(fmt.Sprintf(`{"partitions":[{"topic":%q,"offset":%s}]}`, m[1], m[2])), o.play("wait 65"))
-		}
-		if onlyAdvises.MatchString(s.Text) {
+		case f.Code == finding.LogStartsDiffer && f.Unrepairable:
+			return []step{o.again()}, o.replaceByLeaders(f.Partition, brokers[0])
+		case f.Code == finding.LogStartsDiffer: // choose has found no command for it
+			return o.stopFirst(s, brokers)
+		case f.Code == finding.DeletionUndone:
+			request := fmt.Sprintf(`{"partitions":[{"topic":%q,"offset":%d}]}`, strings.TrimSuffix(f.Partition, "-0"), f.To)
+			return rest, errors.Join(o.deleteRecords(request), o.play("wait 65"))
+		case slices.Contains(onlyAdvice, f.Code):
 			return rest, nil
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"kafsck/broker/kafkacmd"
@@ -68,19 +67,16 @@ func (o *operator) imitate(c call) error {
 // brokers' own directories, whatever the habit. It returns the offsets of the printed aborts.
 func (o *operator) exportHanging(topic string) (aborts []int64, err error) {
 	o.note("$ kafsck txns --topic %s disks", topic)
-	out, err := o.kafsck("txns", "--topic", topic, "disks")
+	remedies, err := o.remedies("txns", "--topic", topic, "disks")
 	if err != nil {
 		return nil, err
 	}
-	for _, shown := range shownCommand.FindAllStringSubmatch(out.Stdout, -1) {
-		line := shown[1]
-		if first, err := strconv.ParseInt(call(strings.Fields(line)).value("--start-offset"), 10, 64); err == nil {
-			aborts = append(aborts, first)
-		}
-		if !strings.HasPrefix(line, "kafsck export ") || slices.Contains(o.transcript, "$ "+line) {
+	for _, r := range remedies {
+		aborts = append(aborts, r.From)
+		if !strings.HasPrefix(r.Commands[0], "kafsck export ") {
 			continue
 		}
-		if _, err := o.runLine(step{Kind: "save"}, line); err != nil {
+		if err := o.runOnce(step{Kind: "save"}, r.Commands[0]); err != nil {
 			return nil, err
 		}
 	}

@@ -102,6 +102,7 @@ type answer struct {
 	Class, Headline string
 	Lost, AtRisk    totals
 	KeepStopped     []int32
+	OnlyHoldsStart  bool
 
 	code     int
 	losses   []loss
@@ -233,7 +234,7 @@ func (a *answer) allowsMore(p *Partition) bool {
 
 // onlyHoldsStart reports whether the exit code comes from DO NOT START alone. That doubts a start, and allows for no loss so far.
 func (a *answer) onlyHoldsStart() bool {
-	findsNothing := a.Class == "no-leader" || strings.HasPrefix(a.Headline, "DO NOT START")
+	findsNothing := a.Class == "no-leader" || a.OnlyHoldsStart
 	return a.code == incomplete && len(a.KeepStopped) > 0 && findsNothing
 }
 

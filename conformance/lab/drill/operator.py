@@ -77,6 +77,7 @@ class Step:
     text: str = ""  # only for the result line
     file: str = ""  # has to be copied to the host first
     later: bool = False  # the list only names it
+    needs_copies: bool = False  # the real directories are not enough
 
     def offer(self, flag: str) -> "Step | None":
         """Return the alternative that has a flag."""
@@ -251,7 +252,7 @@ class Operator:
                 self.evidence.gather("OLD-COPIES")
             else:
                 users = itertools.takewhile(lambda later: later.kind != "copy", self.todo)
-                insists = self.evidence.incident and "Put new " in step.text  # the real directories are not enough
+                insists = self.evidence.incident and step.needs_copies
                 folder = self.evidence.folder or "copies" * bool(insists)
                 named = re.findall(r"NEW(?:ER)?-COPIES", " ".join(later.command for later in users))
                 self.evidence.gather(named[-1] if named else folder)
@@ -446,7 +447,8 @@ def steps_in(printed: list[Row], host: int | None, brokers: list[int]) -> list[S
         if row["type"] == "step":
             instead = tuple(alternative["command"] for alternative in row["instead"])
             step = Step(row["kind"], row["command"] or "", tuple(row["brokers"]), row["continues"], instead, host, row["text"], row.get("file", ""))
-            step = replace(step, later=row.get("later", False))
+            evidence = row.get("evidence", {})
+            step = replace(step, later=row.get("later", False), needs_copies="folder" in evidence and "unlessOriginals" not in evidence)
             hosts = (step.brokers or tuple(brokers)) if row["onBroker"] else (host,)
             steps += [replace(step, host=n, continues=step.continues and len(hosts) == 1) for n in hosts]
     return steps

@@ -90,9 +90,9 @@ class Operator:
         text = step["text"]
         match step["kind"]:
             case "copy":
-                folder = re.search(r"new folder, (\S+?)[.,](?: |$)", text)
-                if self.evidence != "directories" or folder and not text.startswith("Unless"):
-                    self.collect(folder[1] if folder else "bundles")
+                evidence = step.get("evidence", {})
+                if self.evidence != "directories" or "folder" in evidence and "unlessOriginals" not in evidence:
+                    self.collect(evidence.get("folder", "bundles"))
             case "add-input" if newer := re.search(r"^Add the log directories .* newer ones of all nodes go into (\S+)\.$", text):
                 self.collect(newer[1])  # the directories that the folder knows do not include the new disks
                 self.todo = self.steps_of(self.last_command)

@@ -62,7 +62,7 @@ class Operator:
             elif (step["command"] or "").startswith("kafsck "):
                 in_place = [other["command"] for other in step["instead"] if "--in-place" in other["command"]]
                 steps = self.run([*in_place, step["command"]][0])
-            elif step["text"].startswith("For meta-properties-"):
+            elif step.get("finding", {}).get("code", "").startswith("meta-properties-"):
                 self.write_identity(step["text"])
             elif step["kind"] != "keep-stopped" and not step["text"].startswith("Check that the server.properties"):
                 raise DeadEnd(f"no command for: {step['text']}")
