@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -17,6 +16,7 @@ import (
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
+	"kafsck/internal/sweep"
 )
 
 const sectorBytes = 4096
@@ -32,14 +32,7 @@ var sectorIncidents = []string{
 // repair at least what it does with zeros there, and no lower bound may exceed that of the readable input.
 // It cannot run in parallel, because a process has one record of bad sectors.
 func TestABadSectorCostsNoMoreThanZeros(t *testing.T) {
-	incidents, first, last := sectorIncidents[:fixture.Size(2, 4, len(sectorIncidents))], 1, fixture.Size(2, 2, 3)
-	if seeds := os.Getenv("KAFSCK_SECTOR_SEEDS"); seeds != "" {
-		if _, err := fmt.Sscanf(seeds, "%d-%d", &first, &last); err != nil {
-			t.Fatalf("KAFSCK_SECTOR_SEEDS: %v", err)
-		}
-		incidents = sectorIncidents
-	}
-	for i, name := range incidents {
+	for i, name := range sweep.Cases(sectorIncidents[:fixture.Size(2, 4)], sectorIncidents, 2) {
 		t.Run(name, func(t *testing.T) {
 			recording, stage, _ := strings.Cut(name, "/")
 			dir, err := filepath.EvalSymlinks(fixture.Unpack(t, filepath.Join(recording, stage)))
@@ -47,9 +40,9 @@ func TestABadSectorCostsNoMoreThanZeros(t *testing.T) {
 				t.Fatal(err)
 			}
 			readable := lowerBounds(t, dir)
-			for seed := first; seed <= last; seed++ {
-				t.Run(strconv.Itoa(seed), func(t *testing.T) {
-					file, pos := randomSector(t, dir, rand.New(rand.NewPCG(uint64(seed), uint64(i))))
+			for _, seed := range sweep.Seeds(t, 1, 2) {
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					file, pos := randomSector(t, dir, rand.New(rand.NewPCG(seed, uint64(i))))
 					t.Logf("%s at %d", file, pos)
 					compareWithZeros(t, dir, file, pos, readable)
 					denyFile(t, dir, file, readable)

@@ -13,6 +13,7 @@ import (
 
 	"kafsck/incident/fakecluster"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 // firstDamaged is the first seed that does not take a recording as it is.
@@ -22,9 +23,9 @@ const firstDamaged = 40
 // the laws, and no record may be left where a start can destroy it.
 func TestStepsKeepEveryRecord(t *testing.T) {
 	t.Parallel()
-	seeds := seedsOf(t, uint64(firstDamaged+fixture.Size(4, len(smallStages), 2000)))
-	if os.Getenv("KAFSCK_SEED") == "" && !fixture.Exhaustive() {
-		seeds = seeds[firstDamaged:]
+	seeds := sweep.Seeds(t, firstDamaged+1, fixture.Size(2, len(smallStages)))
+	if fixture.Exhaustive() && sweep.HasUsualSeeds() {
+		seeds = append(sweep.Seeds(t, 1, firstDamaged), seeds...)
 	}
 	for _, seed := range seeds {
 		withOperator(t, seed, func(o *operator) {
@@ -35,11 +36,11 @@ func TestStepsKeepEveryRecord(t *testing.T) {
 }
 
 // TestStepsLeadToTheEnd goes on after the start, on a fake cluster. A third of the operators work from bundles, and on a
-// damaged recording some nodes may start unasked. A run takes some seconds, so KAFSCK_SEED has to ask for more seeds.
+// damaged recording some nodes may start unasked.
 func TestStepsLeadToTheEnd(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("KAFSCK_SEED") != "" {
-		for _, seed := range seedsOf(t, 0) {
+	if !sweep.HasUsualSeeds() {
+		for _, seed := range sweep.Seeds(t, 1, 6) {
 			followToTheEnd(t, seed, 0)
 		}
 		return

@@ -15,6 +15,7 @@ import (
 	"kafsck/format/checkpoint"
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 const epochFile = "leader-epoch-checkpoint"
@@ -90,7 +91,7 @@ func TestNamesAndOtherFilesChangeNothingThatBatchesProve(t *testing.T) {
 	stages := []string{"unclean-election/stage-b", "zk-unclean-election/stage-b", "divergence/stage-b", "epoch-history/stage-b", "kip279-silent-fork/stage-c", "compaction/stage1-clean"}
 	for i, stage := range stages {
 		partitions := replicasWithBatches(fixture.Unpack(t, stage))
-		for _, seed := range seedsOf(t, 3) {
+		for _, seed := range sweep.Seeds(t, 1, 3) {
 			form(t, fmt.Sprint(stage, "/", seed), func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, uint64(i)))
 				dirs := partitions[random.IntN(len(partitions))]

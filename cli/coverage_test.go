@@ -12,6 +12,7 @@ import (
 
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 // omissions leave something of a stage out. Each gets a partition with a fault, and returns the patterns of the files to
@@ -65,14 +66,11 @@ func requireNoAllClear(t *testing.T, args ...string) {
 }
 
 // TestOmissionsGiveNoAllClear: a verb that reports a fault of a recording does not deny it once something is left out.
-// Other tests hold the answers on the complete recordings against their truth. With KAFSCK_EVERY it runs on all stages.
+// Other tests hold the answers on the complete recordings against their truth.
 func TestOmissionsGiveNoAllClear(t *testing.T) {
 	t.Parallel()
 	stages := []string{"unclean-election/stage-b", "divergence/stage-b", "quiet-faults/replaced"}
-	if os.Getenv("KAFSCK_EVERY") != "" {
-		stages = slices.Concat(stages[2:], smallStages, largeStages)
-	}
-	for i, line := range stages {
+	for i, line := range sweep.Cases(stages, slices.Concat(stages[2:], smallStages, largeStages), 3) {
 		stage := fixture.Unpack(t, strings.Fields(line)[0])
 		faulty := faultyPartitions(runForm(t, stage))
 		if len(faulty) == 0 {
@@ -84,7 +82,7 @@ func TestOmissionsGiveNoAllClear(t *testing.T) {
 		if _, out, _ := kafsck("history", "--from", "2031-01-01", stage); strings.HasPrefix(out, "OK") {
 			t.Errorf("%s: %.200s", line, out)
 		}
-		for _, seed := range seedsOf(t, 2*uint64(len(omissions))) {
+		for _, seed := range sweep.Seeds(t, 1, fixture.Size(1, 2)*len(omissions)) {
 			t.Run(fmt.Sprint(line, "/", seed), func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, uint64(i)))
 				dir := linkTree(stage, filepath.Join(t.TempDir(), "copy"))

@@ -30,7 +30,7 @@ func TestFailedReads(t *testing.T) {
 	dir := fixture.Unpack(t, "unclean-election/stage-b")
 	names := namesBelow(t, dir)
 	if !fixture.Exhaustive() {
-		names = sampled(names, 7)
+		names = sampled(names, 14)
 	}
 	commands := map[string]func(a *console.App, c *logdir.Case) error{
 		"triage": func(a *console.App, c *logdir.Case) error {

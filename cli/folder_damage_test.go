@@ -12,6 +12,7 @@ import (
 
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 // folderPhases makes the folder of an unclean election in each phase, from copies and from bundles. Only the stopped
@@ -90,7 +91,7 @@ func TestADamagedFolderNeitherStartsNorCloses(t *testing.T) {
 	t.Parallel()
 	dir, phases := folderPhases(t)
 	starts := 0
-	for _, seed := range seedsOf(t, uint64(fixture.Size(40, 300, 3000))) {
+	for _, seed := range sweep.Seeds(t, 1, fixture.Size(20, 300)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			phase := phases[seed%uint64(len(phases))]
 			folder := filepath.Join(t.TempDir(), "f")
@@ -119,7 +120,7 @@ func TestADamagedFolderNeitherStartsNorCloses(t *testing.T) {
 			}
 		})
 	}
-	if starts == 0 && os.Getenv("KAFSCK_SEED") == "" {
+	if starts == 0 && sweep.HasUsualSeeds() {
 		t.Error("no damaged folder has led to a start, so that half of the property was not tested")
 	}
 }

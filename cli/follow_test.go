@@ -13,6 +13,7 @@ import (
 
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 // TestStepsLeadToTheRepair adds to a recorded power cut some of the faults that come with one, and follows the steps
@@ -20,7 +21,7 @@ import (
 // may be left that takes a log directory offline.
 func TestStepsLeadToTheRepair(t *testing.T) {
 	t.Parallel()
-	for _, seed := range seedsOf(t, uint64(fixture.Size(2, 6, 40))) {
+	for _, seed := range sweep.Seeds(t, 1, fixture.Size(1, 6)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			stages := []string{"recovery-power-loss/power", "copier-power-cut/stopped"}

@@ -14,6 +14,7 @@ import (
 
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 )
 
 // awkwardData returns a key or a value of a kind that is printed with escapes, in hex or as JSON.
@@ -47,8 +48,8 @@ func quoteAroundEscapes(printed string) string {
 func TestWhatDumpPrintsFindsItsRecord(t *testing.T) {
 	t.Parallel()
 	printedRecord := regexp.MustCompile(`(?m)^ +offset (\d+) .*?  key (.*)  value null$`)
-	for seed := range fixture.Size(1, 6, 100) {
-		random := rand.New(rand.NewPCG(uint64(seed), 81))
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(1, 6)) {
+		random := rand.New(rand.NewPCG(seed, 81))
 		const count = 20
 		var b logtest.Batch
 		for range count {

@@ -19,7 +19,6 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -54,24 +53,6 @@ func sampled[T any](list []T, nth int) []T {
 	return out
 }
 
-// seedsOf returns the seeds from 1 to count, or those of KAFSCK_SEED, such as 7 or 41-540.
-func seedsOf(t *testing.T, count uint64) (seeds []uint64) {
-	first, last := uint64(1), count
-	if given := os.Getenv("KAFSCK_SEED"); given != "" {
-		ends := strings.Split(given, "-")
-		var errFirst, errLast error
-		first, errFirst = strconv.ParseUint(ends[0], 10, 63)
-		last, errLast = strconv.ParseUint(ends[len(ends)-1], 10, 63)
-		if err := errors.Join(errFirst, errLast); err != nil {
-			t.Fatalf("KAFSCK_SEED: %v", err)
-		}
-	}
-	for seed := first; seed <= last; seed++ {
-		seeds = append(seeds, seed)
-	}
-	return seeds
-}
-
 // kafsck runs the program in this process.
 func kafsck(args ...string) (code int, stdout, stderr string) {
 	return kafsckReading("", args...)
@@ -84,12 +65,23 @@ func kafsckReading(stdin string, args ...string) (code int, stdout, stderr strin
 	return code, out.String(), errs.String()
 }
 
+// plainCommand matches a line that needs no shell.
+var plainCommand = regexp.MustCompile(`^kafsck [-\w@%+=:,./ ]*$`)
+
 // shellIn runs a command line in a directory, with kafsck on the PATH.
 func shellIn(t *testing.T, dir, line string) (code int, stdout, stderr string) {
 	t.Helper()
+	env := append(os.Environ(), "PATH="+SearchPath(t))
+	if UsesResidents() && plainCommand.MatchString(line) {
+		out, err := RunResident(sure(filepath.Abs(dir)), env, strings.Fields(line)[1:])
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out.Code, out.Stdout, out.Stderr
+	}
 	var out, errs strings.Builder
 	cmd := exec.Command("sh", "-c", line)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(os.Environ(), "PATH="+SearchPath(t)), &out, &errs
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, &out, &errs
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/budget"
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 // One incident has one answer, whatever the verb and the form of the input. Each law below holds on every stage.
@@ -41,39 +42,37 @@ var (
 	verbsWithSteps = [][]string{{}, {"loss"}, {"predict", "leader"}, {"predict", "start"}, {"repair", "plan"}}
 )
 
-// TestLaws checks each law on one stage and one set of its nodes, which the seed chooses. With KAFSCK_EVERY it checks all.
+// TestLaws checks each law on one stage and one set of its nodes, which the seed chooses.
 func TestLaws(t *testing.T) {
 	exhaustiveInParallel(t)
+	stages, count := incidentStages, 3
+	if sweep.IsDrawn() {
+		stages, count = slices.Concat(incidentStages, otherStages), 1
+	}
 	for name, law := range laws {
-		check := func(stage string, random *rand.Rand) {
+		for _, seed := range sweep.Seeds(t, 1, count) {
+			random := rand.New(rand.NewPCG(seed, uint64(name[1])))
+			stage := stages[random.IntN(len(stages))]
 			t.Run(name+"/"+stage, func(t *testing.T) {
 				t.Parallel()
 				law(lawStage{t, fixture.Unpack(t, stage), random})
 			})
 		}
-		if os.Getenv("KAFSCK_EVERY") != "" {
-			for _, stage := range slices.Concat(incidentStages, otherStages) {
-				check(stage, nil)
-			}
-			continue
-		}
-		for _, seed := range seedsOf(t, 3) {
-			random := rand.New(rand.NewPCG(seed, uint64(name[1])))
-			check(incidentStages[random.IntN(len(incidentStages))], random)
-		}
 	}
 }
+
+func TestLawsWithTinyThresholds(t *testing.T) { sweep.WithTinyThresholds(t, "^TestLaws$") }
 
 // lawStage is a folder of nodes that the test may change.
 type lawStage struct {
 	*testing.T
 	dir    string
-	random *rand.Rand // nil if every set of nodes is checked
+	random *rand.Rand
 }
 
-// some returns one item of a list, or all of them in the exhaustive run.
+// some returns one item of a list, if it has any.
 func some[T any](s lawStage, list []T) []T {
-	if s.random == nil || len(list) == 0 {
+	if len(list) == 0 {
 		return list
 	}
 	return []T{list[s.random.IntN(len(list))]}

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 // runShards returns the output of each of n shards.
@@ -91,11 +92,9 @@ func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 	if fixture.Exhaustive() {
 		names = append(names, "zk-unclean-election", "cleaner-swap")
 	}
-	if os.Getenv("KAFSCK_EVERY") != "" {
-		names = append(slices.Clone(fixture.Names), "hw-truncation-loss", "hw-truncation-oldformat", "static-unclean", "hard-crash", "tiered",
-			"hot-copies", "busy-elections", "busy", "cases")
-	}
-	for _, name := range names {
+	all := append(slices.Clone(fixture.Names), "hw-truncation-loss", "hw-truncation-oldformat", "static-unclean", "hard-crash", "tiered",
+		"hot-copies", "busy-elections", "busy", "cases")
+	for _, name := range sweep.Cases(names, all, 1) {
 		t.Run(name, func(t *testing.T) {
 			root := fixture.Unpack(t, name)
 			for _, stage := range sure(os.ReadDir(root)) {

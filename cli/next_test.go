@@ -10,6 +10,7 @@ import (
 
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 var (
@@ -97,7 +98,7 @@ func TestEveryNextWorks(t *testing.T) {
 	}
 	followed := 0
 	for i, dir := range inputs {
-		if info, err := os.Stat(dir); err != nil || !info.IsDir() || i%8 != 0 && os.Getenv("KAFSCK_EVERY") == "" {
+		if info, err := os.Stat(dir); err != nil || !info.IsDir() || i%8 != sweep.Offset(8) {
 			continue
 		}
 		t.Run(filepath.Base(filepath.Dir(dir))+"-"+filepath.Base(dir), func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 const (
@@ -288,11 +289,8 @@ func TestVerbsAgreeOnStarts(t *testing.T) {
 		"zeros appended": func(b []byte) []byte { return append(b, make([]byte, 96)...) },
 		"junk appended":  func(b []byte) []byte { return append(b, strings.Repeat("\xf1", 24)...) },
 	}
-	recordings := []string{"base/P1"}
-	if os.Getenv("KAFSCK_EVERY") != "" {
-		recordings = append(recordings, "cases/BR-54", "kraft-nodes/dynamic/broker-1")
-	}
-	for _, recording := range recordings {
+	recordings := []string{"base/P1", "cases/BR-54", "kraft-nodes/dynamic/broker-1"}
+	for _, recording := range sweep.Cases(recordings[:1], recordings, 1) {
 		runScene(t, recording, recording, func(s scene) {
 			unsafe := 0
 			for _, stop := range []string{"clean stop", "kill"} {

@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 	"kafsck/internal/lists"
+	"kafsck/internal/sweep"
 )
 
 // pastEveryEnd is above the log end of every recording.
@@ -60,20 +60,12 @@ func (d *dumpedDir) reasonAt(offset int64) offsetLine {
 	return found
 }
 
-// TestEveryOffsetHasOneAnswer runs on a few recordings, and with KAFSCK_EVERY on all.
 func TestEveryOffsetHasOneAnswer(t *testing.T) {
 	names := []string{"everyday", "unclean-election", "tiered"}
 	if fixture.Exhaustive() {
 		names = append(names, "cleaner-swap", "compaction", "divergence", "old-formats", "purged", "transactions")
 	}
-	if os.Getenv("KAFSCK_EVERY") != "" {
-		names = nil
-		archives, _ := filepath.Glob(filepath.Join(fixture.Root(t), "testdata/fixtures/*.tar.zst"))
-		for _, archive := range archives {
-			names = append(names, strings.TrimSuffix(filepath.Base(archive), ".tar.zst"))
-		}
-	}
-	for _, name := range names {
+	for _, name := range sweep.Cases(names, fixture.All(t), 2) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			stages, _ := filepath.Glob(filepath.Join(fixture.Unpack(t, name), "*"))

@@ -176,7 +176,8 @@ func TestOutputsAgreeOnTwoMoments(t *testing.T) {
 		{"busy", "incident/broker-1", "healed/broker-1"},
 		{"zookeeper-busy", "incident", "healed"},
 	} {
-		if strings.HasSuffix(c.recording, "busy") && !fixture.Exhaustive() {
+		isLarge := strings.HasSuffix(c.recording, "busy") || c.recording == "recovery-power-loss"
+		if isLarge && !fixture.Exhaustive() {
 			continue
 		}
 		t.Run(c.recording+"/"+c.before, func(t *testing.T) {

@@ -46,7 +46,7 @@ func alarmsOf(t *testing.T, dir, line string) (alarms []string) {
 func TestAnOrdinaryLifeShowsNoLoss(t *testing.T) {
 	for _, life := range ordinaryLives {
 		for _, stage := range ordinaryStages {
-			if stage == "restarted" || fixture.Exhaustive() {
+			if (stage == "restarted" && life == ordinaryLives[0]) || fixture.Exhaustive() {
 				t.Run(life+"/"+stage, func(t *testing.T) {
 					t.Parallel()
 					requireNoLoss(t, fixture.Unpack(t, life+"/"+stage))

@@ -23,9 +23,7 @@ import (
 // TestWordingDecidesNothing builds a kafsck in which every message is a placeholder. Its findings, edits
 // and exit codes must be those of the real one.
 func TestWordingDecidesNothing(t *testing.T) {
-	if os.Getenv("KAFSCK_EVERY") == "" {
-		t.Skip("it compiles kafsck again; set KAFSCK_EVERY=1 to run it")
-	}
+	fixture.SkipUnlessExhaustive(t, "it compiles kafsck again")
 	reworded := buildWithPlaceholders(t, "broker", "diff", "epoch", "incident", "verdict", "logdir", "repair", "replica")
 	var dirs []string
 	for _, name := range []string{"cases", "pairs"} {

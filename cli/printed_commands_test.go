@@ -1,9 +1,7 @@
 package cli_test
 
 import (
-	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,26 +13,15 @@ import (
 )
 
 // newParser runs kafsck without a PATH, so that it finds neither kafsck-restore nor ssh.
-func newParser(t *testing.T) *historytest.Parser {
-	program := cli.Program(t)
+func newParser() *historytest.Parser {
 	return &historytest.Parser{Run: func(c historytest.Command) (historytest.Output, error) {
-		var stdout, stderr strings.Builder
-		cmd := exec.Command(program, c.Args...)
-		cmd.Dir = c.Dir
-		cmd.Env = append(os.Environ(), "PATH=")
-		cmd.Stdout = &stdout
-		cmd.Stderr = &stderr
-		err := cmd.Run()
-		if _, hasExited := errors.AsType[*exec.ExitError](err); hasExited {
-			err = nil
-		}
-		return historytest.Output{Stdout: stdout.String(), Stderr: stderr.String(), Code: cmd.ProcessState.ExitCode()}, err
+		return cli.RunResident(c.Dir, append(os.Environ(), "PATH="), c.Args)
 	}}
 }
 
 // wantCommandsAccepted fails a script whose last command has printed one that kafsck refuses as bad usage.
-func wantCommandsAccepted(ts *testscript.TestScript, parser *historytest.Parser) {
-	refusals, err := parser.Refusals(ts.MkAbs("."), historytest.Output{Stdout: ts.ReadFile("stdout"), Stderr: ts.ReadFile("stderr")})
+func wantCommandsAccepted(ts *testscript.TestScript, parser *historytest.Parser, out historytest.Output) {
+	refusals, err := parser.Refusals(ts.MkAbs("."), out)
 	ts.Check(err)
 	if len(refusals) > 0 {
 		ts.Fatalf("%s", strings.Join(refusals, "\n"))
@@ -43,7 +30,7 @@ func wantCommandsAccepted(ts *testscript.TestScript, parser *historytest.Parser)
 
 func TestParserRefusesOnlyBadUsage(t *testing.T) {
 	t.Parallel()
-	parser := newParser(t)
+	parser := newParser()
 	dir := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(dir, "incident-1", "evidence-1"), 0o755); err != nil {
 		t.Fatal(err)

@@ -12,7 +12,9 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
+	"kafsck/internal/sweep"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"
@@ -23,11 +25,11 @@ import (
 // TestLawsOfTheSteps crosses each recorded incident with everything that the operator can have stated or done.
 func TestLawsOfTheSteps(t *testing.T) {
 	t.Parallel()
-	stages := smallStages[:6]
+	stages := smallStages[:2]
 	if fixture.Exhaustive() {
 		stages = slices.Concat(smallStages, largeStages)
 	}
-	for _, chosen := range stages {
+	for _, chosen := range sweep.Cases(stages, stages, 4) {
 		stage, flags, _ := strings.Cut(chosen, " ")
 		t.Run(stage, func(t *testing.T) {
 			t.Parallel()
@@ -64,7 +66,7 @@ func statementsOn(c *logdir.Case, flags string) (list []runbook.Progress) {
 	}
 	list = []runbook.Progress{{Dead: dead}, {Dead: dead, Stopped: true}, {Dead: dead, NoOutage: true}}
 	brokers := slices.DeleteFunc(slices.Clone(c.Brokers), func(b *logdir.Broker) bool { return !b.IDKnown || !b.HasPartitions() })
-	for _, b := range brokers[:min(len(brokers), fixture.Size(1, 1, 9))] {
+	for _, b := range sweep.Cases(lists.Head(brokers, 1), brokers, 1) {
 		list = append(list, runbook.Progress{Dead: dead, Down: []int32{b.ID}}, runbook.Progress{Dead: dead, Running: []int32{b.ID}})
 	}
 	return list

@@ -165,6 +165,9 @@ func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 	}
 	for name, fault := range faults {
 		for request := 1; request <= 3; request++ {
+			if !fixture.Exhaustive() && !slices.Contains([]string{"answer cut 2", "answer lost 3", "killed after 1", "node killed 3"}, fmt.Sprint(name, " ", request)) {
+				continue
+			}
 			t.Run(fmt.Sprint(name, " ", request), func(t *testing.T) {
 				t.Parallel()
 				f := fleetOf(t, copyOf(t, original))
@@ -413,10 +416,18 @@ func TestRecoverTakesTheStepsOfTheRestore(t *testing.T) {
 	f.requires(f.recover(exit.Incomplete, flags...), "RESTORED", "keeps coming back", "NOT CLOSED")
 }
 
-// On every recorded drill, a run ends at a person's step, and has kept all that a start could destroy before it advises one.
+// On a recorded drill, a run ends at a person's step, and has kept all that a start could destroy before it advises one.
 func TestRecoverOnRecordedDrills(t *testing.T) {
 	t.Parallel()
-	for _, cluster := range glob(t, fixture.Unpack(t, "drills"), "*") {
+	var clusters []string
+	if fixture.Exhaustive() {
+		clusters = glob(t, fixture.Unpack(t, "drills"), "*")
+	} else {
+		for _, name := range []string{"compacted-fork", "deleted-and-down", "diverged-and-dead", "full-and-election", "power-without-metadata"} {
+			clusters = append(clusters, fixture.Unpack(t, "drills/"+name))
+		}
+	}
+	for _, cluster := range clusters {
 		if len(nodesOf(t, cluster)) == 0 {
 			continue
 		}

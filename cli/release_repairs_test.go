@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"bytes"
+	"errors"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -48,25 +51,44 @@ func (r releasedRepair) requireFiles(t *testing.T, state, dir string) {
 		return inFolder && top != "lost+found" && !strings.Contains(top, ".kafsck-")
 	}
 	archive, kind, _ := strings.Cut(string(r), "/")
-	want, got := map[string]string{}, map[string]string{}
+	want, got := map[string][]byte{}, map[string]string{}
 	for path, file := range fixture.Tree(t, archive) {
 		if name, ok := strings.CutPrefix(path, kind+"/"+state+"/"+dir+"/"); ok && isBrokerFile(name) {
-			want[name] = string(file.Data)
+			want[name] = file.Data
 		}
 	}
 	for _, name := range namesBelow(t, dir) {
 		path := filepath.Join(dir, name)
 		if info, err := os.Stat(path); err == nil && !info.IsDir() && isBrokerFile(name) {
-			got[name] = fileText(t, path)
+			got[name] = path
 		}
 	}
 	if diff := cmp.Diff(slices.Sorted(maps.Keys(want)), slices.Sorted(maps.Keys(got))); len(want) == 0 || diff != "" {
 		t.Fatalf("%s has other files than the %d of the state %q:\n%s", dir, len(want), state, diff)
 	}
 	for name := range want {
-		if got[name] != want[name] {
+		if !hasContent(t, got[name], want[name]) {
 			t.Errorf("%s/%s differs from the state %q", dir, name, state)
 		}
+	}
+}
+
+// hasContent reads in pieces, because preallocated indexes are large.
+func hasContent(t *testing.T, path string, want []byte) bool {
+	file, err := os.Open(path)
+	must(t, err)
+	defer file.Close()
+	buf := make([]byte, min(len(want)+1, 64<<10))
+	for {
+		n, err := file.Read(buf)
+		if errors.Is(err, io.EOF) {
+			return len(want) == 0
+		}
+		must(t, err)
+		if !bytes.HasPrefix(want, buf[:n]) {
+			return false
+		}
+		want = want[n:]
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/buildinfo"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
+	"kafsck/internal/sweep"
 )
 
 // The recorded brokers. One was killed, and the other has stopped cleanly.
@@ -321,9 +322,9 @@ func TestOnlyRepairFetchesBatches(t *testing.T) {
 
 // TestRandomDamageGetsItsOldBytesOrNoPatch also requires that no patch fails its verification.
 func TestRandomDamageGetsItsOldBytesOrNoPatch(t *testing.T) {
-	for seed := range fixture.Size(6, 60, 400) {
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(6, 60)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			r := rand.New(rand.NewPCG(uint64(seed), 0))
+			r := rand.New(rand.NewPCG(seed, 0))
 			b := newLedBroker(t, []string{stoppedBroker, killedBroker}[seed%2])
 			partition := []string{"orders-0", "payments-1", "clicks-2", "users-0", "__transaction_state-2"}[r.IntN(5)]
 			for range 1 + r.IntN(2) {

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/fixture"
 	"kafsck/internal/lists"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 )
 
 // recordedNodes returns the log directories below a folder, and each folder that has several of them.
@@ -59,18 +60,10 @@ var knownRepeats = []string{
 	"If the node is only a broker, stop it and move its __cluster_metadata-0 away",
 }
 
-// With KAFSCK_EVERY, this renders all recordings.
 func TestNoAdviceStandsMoreThanTwice(t *testing.T) {
 	t.Parallel()
-	names := []string{"one-broker", "short-power-cut"}
-	if os.Getenv("KAFSCK_EVERY") != "" {
-		names = nil
-		for _, archive := range glob(t, fixture.Root(t), "testdata/fixtures/*.tar.zst") {
-			names = append(names, strings.TrimSuffix(filepath.Base(archive), ".tar.zst"))
-		}
-		names = slices.DeleteFunc(names, func(name string) bool { return name == "kafka-dumps" }) // it has no log directory
-	}
-	for _, name := range names {
+	all := slices.DeleteFunc(fixture.All(t), func(name string) bool { return name == "kafka-dumps" }) // it has no log directory
+	for _, name := range sweep.Cases([]string{"one-broker", "short-power-cut"}, all, 4) {
 		t.Run(name, func(t *testing.T) {
 			for _, dir := range recordedNodes(t, fixture.Unpack(t, name)) {
 				for _, verb := range [][]string{{"verdict"}, {"repair", "plan"}} {

@@ -19,13 +19,15 @@ import (
 
 	"kafsck/cli"
 	"kafsck/internal/fixture"
+	"kafsck/internal/historytest"
 )
 
 var update = flag.Bool("update", false, "write what the scripts' commands print into the scripts")
 
 func TestMain(m *testing.M) {
 	testscript.Main(prepared{m}, map[string]func(){
-		"kafsck": func() { os.Exit(cli.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) },
+		"kafsck":         func() { os.Exit(cli.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) },
+		cli.ResidentName: cli.ServeCommands,
 	})
 }
 
@@ -34,7 +36,7 @@ type prepared struct{ *testing.M }
 
 func (m prepared) Run() int {
 	defer cli.RemoveProgram()
-	return fixture.Main(m.M)
+	return cli.WithResidents(func() int { return fixture.Main(m.M) })
 }
 
 // TestScripts runs what a user types. Beside testscript's own commands there
@@ -45,6 +47,8 @@ func (m prepared) Run() int {
 //	inputs DIR ...    takes directories of the script itself as inputs
 //	parses            gives the parser the commands that the last program printed, if exits has not run it
 //	json TYPE F=V ... asserts fields of the JSON lines that the last program printed; see assertJSON
+//
+// exits gives kafsck to a resident, which has no standard input and only scriptVariables. Otherwise write "exits N env kafsck".
 //
 // Assert facts with json. Each verb has one golden text, which shows its layout. Match other text only where the
 // text itself is under test: usage errors, help, hints, escaping, and what has no JSON field.
@@ -62,7 +66,7 @@ func TestScripts(t *testing.T) {
 		inputs[dir] = tree
 	}
 	path := cli.SearchPath(t)
-	parser := newParser(t)
+	parser := newParser()
 	params := testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *update,
@@ -84,7 +88,7 @@ func TestScripts(t *testing.T) {
 				}
 			},
 			"json":   assertJSON,
-			"parses": func(ts *testscript.TestScript, _ bool, _ []string) { wantCommandsAccepted(ts, parser) },
+			"parses": func(ts *testscript.TestScript, _ bool, _ []string) { wantCommandsAccepted(ts, parser, lastOutput(ts)) },
 			"inputs": func(ts *testscript.TestScript, neg bool, args []string) {
 				for _, name := range args {
 					take(ts, ts.MkAbs(name))
@@ -93,19 +97,12 @@ func TestScripts(t *testing.T) {
 			"exits": func(ts *testscript.TestScript, neg bool, args []string) {
 				want, err := strconv.Atoi(args[0])
 				ts.Check(err)
-				got := 0
-				if err := ts.Exec(args[1], args[2:]...); err != nil {
-					exit, ok := errors.AsType[*exec.ExitError](err)
-					if !ok {
-						ts.Fatalf("%v", err)
-					}
-					got = exit.ExitCode()
+				out := runInScript(ts, args[1], args[2:])
+				if out.Code != want {
+					ts.Fatalf("exit code %d, want %d", out.Code, want)
 				}
-				if got != want {
-					ts.Fatalf("exit code %d, want %d", got, want)
-				}
-				ts.Check(cli.ValidateOutput(ts.ReadFile("stdout")))
-				wantCommandsAccepted(ts, parser)
+				ts.Check(cli.ValidateOutput(out.Stdout))
+				wantCommandsAccepted(ts, parser, out)
 			},
 		},
 		Setup: func(env *testscript.Env) error {
@@ -139,6 +136,34 @@ func TestScripts(t *testing.T) {
 		}
 	}
 	testscript.Run(t, params)
+}
+
+// scriptVariables are those that kafsck reads, and that a script has or may set.
+var scriptVariables = []string{"PATH", "HOME", "TMPDIR", "LANG", "KAFSCK_QUICK_PROBE_BYTES"}
+
+func runInScript(ts *testscript.TestScript, program string, args []string) historytest.Output {
+	if program != "kafsck" || !cli.UsesResidents() {
+		err := ts.Exec(program, args...)
+		out := lastOutput(ts)
+		if exit, hasExited := errors.AsType[*exec.ExitError](err); hasExited {
+			out.Code, err = exit.ExitCode(), nil
+		}
+		ts.Check(err)
+		return out
+	}
+	var env []string
+	for _, name := range scriptVariables {
+		env = append(env, name+"="+ts.Getenv(name))
+	}
+	out, err := cli.RunResident(ts.MkAbs("."), env, args)
+	ts.Check(err)
+	fmt.Fprint(ts.Stdout(), out.Stdout)
+	fmt.Fprint(ts.Stderr(), out.Stderr)
+	return out
+}
+
+func lastOutput(ts *testscript.TestScript) historytest.Output {
+	return historytest.Output{Stdout: ts.ReadFile("stdout"), Stderr: ts.ReadFile("stderr")}
 }
 
 // raced are the scripts that the race detector watches: one a verb. The others run the same

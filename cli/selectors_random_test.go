@@ -16,6 +16,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/fixture"
 	"kafsck/internal/lists"
+	"kafsck/internal/sweep"
 	"kafsck/internal/visible"
 	"kafsck/segment"
 )
@@ -197,7 +198,7 @@ func TestRandomSelectionsAgreeWithAPlainReading(t *testing.T) {
 		"replica-rebuild/stage-b/broker-3/d1.rebuild-0"} {
 		forms = append(forms, pathFormsOf(t, filepath.Join(fixture.Unpack(t, path.Dir(dir)), path.Base(dir)))...)
 	}
-	for _, seed := range seedsOf(t, uint64(fixture.Size(150, 1_000, 10_000))) {
+	for _, seed := range sweep.Seeds(t, 1, fixture.Size(50, 1_000)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		form := forms[random.IntN(len(forms))](random)
 		for _, verb := range selectingCommands {

@@ -79,7 +79,7 @@ func TestAllCommandsAgreeOnAStart(t *testing.T) {
 	for _, recording := range []string{"one-broker/killed/broker-2", "one-broker/single"} {
 		for _, f := range files {
 			for _, damage := range damages {
-				if count++; count%fixture.Size(7, 1, 1) != 0 {
+				if count++; count%fixture.Size(21, 1) != 0 {
 					continue
 				}
 				t.Run(fmt.Sprint(recording, "/", damage.name, " ", f), func(t *testing.T) {

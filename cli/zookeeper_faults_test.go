@@ -12,19 +12,19 @@ import (
 
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 )
 
 // After any fault in ZooKeeper's files, no verb has an internal error, and a bundle of these files predicts the same starts.
 func TestEveryVerbAfterFaultsInZooKeeper(t *testing.T) {
 	t.Parallel()
-	seeds := fixture.Size(4, 16, 120)
 	stages := []struct{ fixture, stage string }{
 		{"zookeeper-clusters", "2.8.2/incident"}, {"zookeeper-clusters", "3.9.1/healed"}, {"zookeeper-migration", "waiting"}, {"zookeeper-clusters", "2.8.2/deleting"},
 		{"zookeeper-clusters", "3.9.1/restored"}, {"zookeeper-migration", "reverted"}, {"zookeeper-busy", "incident"}, {"zookeeper-ensemble", ""},
 	}
 	unpacked := map[string]string{}
-	for seed := range seeds {
-		random, from := rand.New(rand.NewPCG(uint64(seed), 1)), stages[seed%len(stages)]
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(4, 16)) {
+		random, from := rand.New(rand.NewPCG(seed, 1)), stages[seed%uint64(len(stages))]
 		tree, fault := fstest.MapFS{}, fmt.Sprint("seed ", seed, ", ", from)
 		for name, f := range fixture.Tree(t, from.fixture) {
 			if strings.HasPrefix(name, from.stage) && strings.Contains(name, "/version-2/") {

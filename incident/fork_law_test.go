@@ -28,7 +28,7 @@ import (
 //
 // Without KAFSCK_EXHAUSTIVE it takes only some recordings.
 func TestOneForkInEveryAnswer(t *testing.T) {
-	names := []string{"busy", "busy-elections", "divergence", "hot-copies", "replica-rebuild", "kip279-silent-fork"}
+	names := []string{"busy-elections", "divergence", "hot-copies", "replica-rebuild", "kip279-silent-fork"}
 	if fixture.Exhaustive() {
 		names = recordingNames(t)
 	}

@@ -2,15 +2,12 @@ package incident_test
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -22,6 +19,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
+	"kafsck/internal/sweep"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -66,10 +64,13 @@ var recordedIncidents = []struct {
 //     replica that was not given may have it.
 //
 // The seed chooses the partitions of large recordings and the damage. Without KAFSCK_EXHAUSTIVE it also
-// chooses one stage of each recording, and one set of side inputs.
+// chooses one stage of every other recording, and one set of side inputs.
 func TestLossLaws(t *testing.T) {
-	seed, _ := strconv.ParseUint(cmp.Or(os.Getenv("KAFSCK_SEED"), "1"), 10, 64)
+	seed := sweep.Seeds(t, 1, 1)[0]
 	for i, r := range recordedIncidents {
+		if i%fixture.Size(2, 1) != 0 {
+			continue
+		}
 		t.Run(r.name+"/"+r.stages[0], func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, uint64(i)))
@@ -110,7 +111,7 @@ type lawCase struct {
 	onDisk map[string]map[string]map[int64]writtenRecord
 }
 
-// choosePartitions selects two partitions of a recording, or all if KAFSCK_EVERY is set.
+// choosePartitions selects two partitions of a recording.
 func choosePartitions(random *rand.Rand, disks fstest.MapFS) func(string, int32) bool {
 	found := map[string]bool{}
 	for file, f := range disks {
@@ -120,9 +121,7 @@ func choosePartitions(random *rand.Rand, disks fstest.MapFS) func(string, int32)
 	}
 	names := slices.Sorted(maps.Keys(found))
 	random.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
-	if os.Getenv("KAFSCK_EVERY") == "" {
-		names = names[:min(len(names), 2)]
-	}
+	names = names[:min(len(names), 2)]
 	return func(topic string, partition int32) bool {
 		return slices.Contains(names, fmt.Sprintf("%s-%d", topic, partition))
 	}

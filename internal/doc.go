@@ -24,6 +24,7 @@
 //	buildinfo    the version of the program
 //	archtest     tests the rules of the architecture
 //	fixture      unpacks recordings, for tests
+//	sweep        draws the cases of long tests
 //	logtest      builds and damages log directories, for tests
 //	rofstest     makes reads fail, for tests
 //	historytest  the laws of the simulated histories

@@ -6,11 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 	"kafsck/tui"
 )
 
@@ -93,20 +95,17 @@ func TestEveryViewHasTheSameQuantities(t *testing.T) {
 		stages = append(stages, "busy/incident", "zookeeper-busy/incident", "recovery-power-loss/power", "pipelines/two-elections",
 			"recovery-unclean-election/option-b", "drills/compacted-fork", "drills/deleted-after-election", "drills/down-without-quorum")
 	}
-	if os.Getenv("KAFSCK_EVERY") != "" {
+	if sweep.IsDrawn() {
 		stages = nil
-		for _, name := range append(fixture.Names, "busy", "zookeeper-busy", "recovery-unclean-election", "recovery-power-loss", "recovery-compacted",
-			"recovery-recovered", "pipelines", "copier-power-cut", "short-power-cut", "resent-tail", "busy-elections", "hw-truncation-loss", "drills") {
-			root := fixture.Unpack(t, name)
-			nodes, _ := filepath.Glob(root + "/*/broker-*")
-			seen := map[string]bool{}
+		recordings := append(fixture.Names, "busy", "zookeeper-busy", "recovery-unclean-election", "recovery-power-loss", "recovery-compacted",
+			"recovery-recovered", "pipelines", "copier-power-cut", "short-power-cut", "resent-tail", "busy-elections", "hw-truncation-loss", "drills")
+		for _, name := range sweep.Cases(nil, recordings, 4) {
+			nodes, _ := filepath.Glob(fixture.Unpack(t, name) + "/*/broker-*")
 			for _, node := range nodes {
-				if stage := filepath.Base(filepath.Dir(node)); !seen[stage] {
-					seen[stage] = true
-					stages = append(stages, name+"/"+stage)
-				}
+				stages = append(stages, name+"/"+filepath.Base(filepath.Dir(node)))
 			}
 		}
+		stages = slices.Compact(stages)
 	}
 	compared := 0
 	for _, stage := range stages {

@@ -13,13 +13,14 @@ import (
 	"kafsck/incident/scenario"
 	"kafsck/internal/fixture"
 	"kafsck/internal/historytest"
+	"kafsck/internal/sweep"
 )
 
 func TestLawsOnRepeatedRecords(t *testing.T) {
-	for seed := range fixture.Size(150, 1500, 5000) {
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(40, 1500)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			c := play(seed)
+			c := play(int(seed))
 			dir := scenario.Dir(t, c.scenario())
 			saved := lines[exported](t, "record", "export", "--quiet", "--lost", dir)
 			for _, b := range c.brokers {

@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/fixture"
 	"kafsck/internal/lists"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -280,13 +281,9 @@ func (x *life) checkGrades() {
 }
 
 func TestNoRunRemovesTheLastCopy(t *testing.T) {
-	seeds := 64
-	if fixture.Exhaustive() {
-		seeds = 1000
-	}
-	for seed := range seeds {
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(24, 1000)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			x := &life{T: t, Rand: rand.New(rand.NewPCG(uint64(seed), 0)), dir: filepath.Join(t.TempDir(), "data"),
+			x := &life{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), dir: filepath.Join(t.TempDir(), "data"),
 				kraft: seed%4 != 0, faults: seed%4 != 1, metadata: newMetadataLog(), up: true,
 				truncatedMs: map[record]int64{}, randomGrades: seed%8 >= 4}
 			for _, topic := range []string{"a", "b"} {

@@ -11,6 +11,7 @@ import (
 	"kafsck/cmd/kafsck-restore/match"
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 	"kafsck/records/receipt"
 )
 
@@ -175,9 +176,7 @@ func TestOnlyRecordsOfCommittedTransactionsAreSent(t *testing.T) {
 	outcomes := map[receipt.Outcome]int{}
 	hidden := 0                                // sent records that the leader's log has
 	seeds := []uint64{106, 148, 204, 229, 274} // each has a commit at the offsets of another transaction
-	for seed := range uint64(fixture.Size(12, 300, 3000)) {
-		seeds = append(seeds, seed)
-	}
+	seeds = append(seeds, sweep.Seeds(t, 0, fixture.Size(12, 300))...)
 	for _, seed := range seeds {
 		random := rand.New(rand.NewPCG(seed, 0))
 		f := newForks(random)

@@ -29,7 +29,7 @@ var product = rules{
 
 	// TestSupport packages are imported by tests only. They may import
 	// "testing" and write: no product code reaches them.
-	TestSupport: []string{"internal/logtest", "internal/fixture", "internal/busytest", "incident/scenario", "repair/plantest", "internal/rofstest", "incident/fakecluster",
+	TestSupport: []string{"internal/logtest", "internal/fixture", "internal/sweep", "internal/busytest", "incident/scenario", "repair/plantest", "internal/rofstest", "incident/fakecluster",
 		"internal/historytest", "cli/resident"},
 
 	// Forbidden packages of the standard library, each with the remedy.

@@ -16,6 +16,7 @@ import (
 
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 	"kafsck/records/pattern"
 	"kafsck/records/query"
 )
@@ -95,8 +96,8 @@ func searchValues(t *testing.T, q Query, values ...string) outcome {
 }
 
 func TestATextIsFoundHoweverJSONEscapesIt(t *testing.T) {
-	for seed := range fixture.Size(200, 3_000, 30_000) {
-		g := generator{rand.New(rand.NewPCG(uint64(seed), 3))}
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(200, 3_000)) {
+		g := generator{rand.New(rand.NewPCG(seed, 3))}
 		text := g.anyText()
 		value := fmt.Sprintf(g.oneOf("%s", `{"a":%s}`, "{%s:1}"), g.escaped(g.anyText()+"<"+text+">"))
 		queries := queriesFor(t, text)

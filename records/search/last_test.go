@@ -9,6 +9,7 @@ import (
 
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 	"kafsck/segment"
 )
 
@@ -57,8 +58,8 @@ func framesFrom(t *testing.T, reader *Reader, file File, start, position int64) 
 
 func TestFindLastKeepsTheEndOfASearch(t *testing.T) {
 	kept := 0
-	for seed := range fixture.Size(300, 3_000, 30_000) {
-		g := generator{rand.New(rand.NewPCG(uint64(seed), 3))}
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(300, 3_000)) {
+		g := generator{rand.New(rand.NewPCG(seed, 3))}
 		file := filesOf(t, fstest.MapFS{"t-0/" + logtest.LogName(0): {Data: g.segment(0)}})[0]
 		reader := New(Query{Pattern: compiled(t, g.expression(1))}).Reader(t.Context(), 1)
 		var batches []int64

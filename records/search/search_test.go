@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
+	"kafsck/internal/sweep"
 	"kafsck/logdir"
 	"kafsck/records/dumprecord"
 	"kafsck/records/pattern"
@@ -37,8 +38,8 @@ func compiled(t *testing.T, expression string) *pattern.Pattern {
 var hasBoundary = regexp.MustCompile(`\\[bB]`)
 
 func TestPatternAgreesWithRegexp(t *testing.T) {
-	for seed := range fixture.Size(400, 5_000, 50_000) {
-		g := generator{rand.New(rand.NewPCG(uint64(seed), 1))}
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(400, 5_000)) {
+		g := generator{rand.New(rand.NewPCG(seed, 1))}
 		re := regexp.MustCompile(g.expression(3))
 		re.Longest()
 		p := compiled(t, re.String())
@@ -181,8 +182,8 @@ func TestSearchFindsWhatAPlainLoopFinds(t *testing.T) {
 	}
 	var searched, hits, untested int64
 	var d batch.Decompressor
-	for seed := range fixture.Size(15, 200, 2_000) {
-		g := generator{rand.New(rand.NewPCG(uint64(seed), 2))}
+	for _, seed := range sweep.Seeds(t, 0, fixture.Size(15, 200)) {
+		g := generator{rand.New(rand.NewPCG(seed, 2))}
 		tree := fstest.MapFS{}
 		for _, base := range []int64{0, 100} {
 			tree["t-0/"+logtest.LogName(base)] = &fstest.MapFile{Data: g.segment(base)}

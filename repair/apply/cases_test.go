@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -23,7 +23,7 @@ func TestPackedCases(t *testing.T) {
 	must(t, err)
 	done, empty := 0, 0
 	for i, e := range entries {
-		if !e.IsDir() || os.Getenv("KAFSCK_EVERY") == "" && i%10 != 0 {
+		if !e.IsDir() || i%10 != sweep.Offset(10) {
 			continue
 		}
 		dir := filepath.Join(cases, e.Name())
@@ -46,10 +46,6 @@ func TestPackedCases(t *testing.T) {
 		}
 		out := filepath.Join(t.TempDir(), "OUT")
 		_, err = Run(t.Context(), p, Options{Out: out, sys: quick{}})
-		if _, ok := errors.AsType[*Refused](err); ok && os.Getenv("KAFSCK_EVERY") == "" {
-			t.Logf("%s: %v", e.Name(), err)
-			continue
-		}
 		if err != nil {
 			t.Errorf("%s: %v", e.Name(), err)
 			continue

@@ -18,6 +18,7 @@ import (
 
 	"kafsck/internal/rofs"
 	"kafsck/internal/rofstest"
+	"kafsck/internal/sweep"
 	"kafsck/repair/plan"
 )
 
@@ -185,11 +186,10 @@ func copyTree(t testing.TB, from, to string) {
 	must(t, os.CopyFS(to, os.DirFS(from)))
 }
 
-// steps is how far apart the operations are at which a run is stopped: 1 with
-// KAFSCK_EVERY=1, which takes minutes.
+// steps is how far apart the operations are at which a run is stopped. A sweep stops it at every one.
 func steps() int {
 	switch {
-	case os.Getenv("KAFSCK_EVERY") != "":
+	case sweep.IsDrawn():
 		return 1
 	case testing.Short():
 		return 23

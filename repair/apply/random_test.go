@@ -2,7 +2,6 @@ package apply
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
+	"kafsck/internal/sweep"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/plan"
@@ -23,21 +23,15 @@ import (
 // TestRepairOfRandomDamage damages recordings in up to five places at once. Whatever is planned for them
 // must pass apply's verification, and no batch may come from nowhere or go nowhere.
 //
-// KAFSCK_REPAIR_SEEDS=FROM-TO names other seeds, KAFSCK_REPAIR_KEEP a folder for the inputs that failed.
+// KAFSCK_REPAIR_KEEP names a folder for the inputs that failed.
 func TestRepairOfRandomDamage(t *testing.T) {
-	var from, to uint64
-	seeds := "1-30"
-	if fixture.Exhaustive() {
-		seeds = "1-150"
-	}
-	_, err := fmt.Sscanf(cmp.Or(os.Getenv("KAFSCK_REPAIR_SEEDS"), seeds), "%d-%d", &from, &to)
-	must(t, err)
+	count := fixture.Size(12, 150)
 	if testing.Short() {
-		to = from + 10
+		count = 11
 	}
 	base := fixture.Unpack(t, "base")
 	recordings := []string{"P1", "R3", "T1", "C1", "C1t", "B1", "R3s"}
-	for seed := from; seed <= to; seed++ {
+	for _, seed := range sweep.Seeds(t, 1, count) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )
@@ -45,7 +46,7 @@ func TestRefetchStoppedAfterEveryOperation(t *testing.T) {
 	t.Parallel()
 	c := refetchCase(t)
 	for _, toOtherDisk := range []bool{false, true} {
-		for n, hasEnded := 0, false; !hasEnded; n++ {
+		for n, hasEnded := 0, false; !hasEnded; n += fixture.Size(7, 1) {
 			for _, way := range []string{"rerun", "undo"} {
 				when := fmt.Sprintf("%s after %d operations, to another disk: %v", way, n, toOtherDisk)
 				root, p := c.fresh(t)

@@ -10,13 +10,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"kafsck/incident"
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 	"kafsck/repair/salvage"
@@ -135,29 +135,12 @@ func salvaged(t *testing.T, dir string, opt salvage.SalvageOptions) (*plan.Plan,
 
 // TestSalvageOfRandomDamage damages replicas of recordings at random and salvages them. The original is
 // the truth: on the line that was chosen every batch that some copy still holds whole is in the result,
-// nothing else is, and what is not is in lost+found. The seed is printed; KAFSCK_SALVAGE_SEED names
-// another one, or a random one, as .ci/full does.
+// nothing else is, and what is not is in lost+found.
 func TestSalvageOfRandomDamage(t *testing.T) {
-	seed, rounds := uint64(1), 2
-	if s := os.Getenv("KAFSCK_SALVAGE_SEED"); s == "random" {
-		seed = uint64(time.Now().UnixNano())
-	} else if s != "" {
-		n, err := strconv.ParseUint(s, 10, 64)
-		must(t, err)
-		seed = n
-	}
-	if s := os.Getenv("KAFSCK_SALVAGE_ROUNDS"); s != "" {
-		n, err := strconv.Atoi(s)
-		must(t, err)
-		rounds = n
-	}
-	t.Logf("KAFSCK_SALVAGE_SEED=%d", seed)
+	seed, rounds := sweep.Seeds(t, 1, 1)[0], fixture.Size(1, 6)
 	stages := []string{"unclean-election/stage-c", "kip279-silent-fork/stage-c", "divergence/stage-c", "transactions", "epoch-history", "compaction/stage2-killed", "below-hw-clean/stage-c", "replica-rebuild", "hw-truncation-oldformat"}
 	if testing.Short() {
 		stages = stages[:2]
-	}
-	if s := os.Getenv("KAFSCK_SALVAGE_STAGES"); s != "" {
-		stages = strings.Split(s, ",")
 	}
 	for _, stage := range stages {
 		name, sub, _ := strings.Cut(stage, "/")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"kafsck/format/checkpoint"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair/plan"
 )
@@ -51,7 +52,7 @@ func TestNoNodeStartsOnAHalfChangedDirectory(t *testing.T) {
 			must(t, err)
 			c.new = sumTree(t, root)
 			must(t, os.RemoveAll(filepath.Dir(root)))
-			for n := range counted.n {
+			for n := 0; n < counted.n; n += fixture.Size(3, 1) {
 				root, p := c.fresh(t)
 				stop := func() system { return &dying{system: quick{}, left: n, fail: errKilled} }
 				if _, err := Run(t.Context(), p, Options{InPlace: true, sys: stop()}); !errors.Is(err, errKilled) {

@@ -15,6 +15,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/fixture"
 	"kafsck/internal/spans"
+	"kafsck/internal/sweep"
 	"kafsck/replica"
 )
 
@@ -289,3 +290,5 @@ func TestTailsUnderANamedLeader(t *testing.T) {
 	}
 	kafsck(t, "collect", stage+"/broker-1", leader, "--out", "-").want(t, 64, "--leader needs --tails")
 }
+
+func TestTinyThresholdsWithLeastDetail(t *testing.T) { sweep.WithTinyThresholds(t, "^TestLeastDetail") }

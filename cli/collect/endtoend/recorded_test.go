@@ -12,26 +12,22 @@ import (
 	"testing"
 
 	"kafsck/internal/fixture"
+	"kafsck/internal/sweep"
 )
 
 var brokerFolder = regexp.MustCompile(`^(broker-?|b)\d+$`)
 
-// eachStage runs a test on the folders of brokers in the recordings: in .ci/full on all of them.
+// eachStage runs a test on the folders of brokers in some recordings.
 func eachStage(t *testing.T, test func(t *testing.T, stage string)) {
 	eachStageOf(t, []string{"unclean-election"}, test)
 }
 
 // eachStageOf is eachStage with other recordings for the ordinary run.
 func eachStageOf(t *testing.T, names []string, test func(t *testing.T, stage string)) {
-	if os.Getenv("KAFSCK_EVERY") != "" {
-		names = nil
-		for _, file := range must(filepath.Glob(filepath.Join(fixture.Root(t), "testdata", "fixtures", "*.tar.zst"))) {
-			names = append(names, strings.TrimSuffix(filepath.Base(file), ".tar.zst"))
-		}
-	} else if fixture.Exhaustive() {
+	if fixture.Exhaustive() {
 		names = append(names, "busy-elections", "compaction", "hw-truncation-oldformat", "kip279-silent-fork")
 	}
-	for _, name := range names {
+	for _, name := range sweep.Cases(names, fixture.All(t), 2) {
 		t.Run(name, func(t *testing.T) {
 			root := fixture.Unpack(t, name)
 			fs.WalkDir(os.DirFS(root), ".", func(path string, e fs.DirEntry, err error) error {
