@@ -75,6 +75,9 @@ schema: .build/jsonref ## the JSON reference and schema match the code
 .build/jsonref: $(wildcard tools/jsonref/*.go) tools/go.mod
 	go -C tools build -o ../$@ ./jsonref
 
+.build/checks: $(wildcard tools/checks/*.go) tools/go.mod
+	go -C tools build -o ../$@ ./checks
+
 # The scripts in conformance/live have no annotations and are not checked.
 python = $(filter-out $(addprefix conformance/live/,forks.py parquet.py putback.py),$(wildcard conformance/*/*.py conformance/lab/*/*.py bench/*/*.py deploy/*/*.py tools/*.py))
 
@@ -117,8 +120,8 @@ offline: ## the binary of kafsck has no HTTP server and no HTTP client
 	! grep -E ' (net\.Listen|net/http\.\(\*(Server|conn|Client)\)\.(Serve|serve|do))$$' .build/symbols
 
 .PHONY: workflow
-workflow: ## actionlint accepts the GitHub workflow
-	go -C tools tool actionlint ../.github/workflows/ci.yml
+workflow: ## actionlint accepts the GitHub workflows
+	go -C tools tool actionlint ../.github/workflows/*.yml
 
 .PHONY: lint
 lint: fmt tidy vet staticcheck python workflow schema

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"kafsck/internal/fixture"
 )
 
 // kafkaFormat runs kafsck dump --format kafka in dir. errs are the lines on stderr that
@@ -407,7 +409,7 @@ func TestKafkaFormatLive(t *testing.T) {
 		byDir[filepath.Dir(abs)] = append(byDir[filepath.Dir(abs)], abs)
 	}
 	sets := kafkaOptionSets
-	if !everyOptionSet {
+	if !fixture.Exhaustive() {
 		sets = sets[:1]
 	}
 	files, threw := 0, 0

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 )
 
@@ -15,7 +16,7 @@ import (
 // load the results as TestRepairedStarts does.
 func TestRepairedHarm(t *testing.T) {
 	seeds := uint64(60)
-	if everyOptionSet {
+	if fixture.Exhaustive() {
 		seeds = 600
 	}
 	dir := inMemory(t)

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"testing"
 
+	"kafsck/internal/fixture"
 	"kafsck/repair/plan"
 )
 
@@ -72,7 +73,7 @@ func TestRepairedStarts(t *testing.T) {
 	kafsck := buildKafsck(t)
 	dir := inMemory(t)
 	list := mendableCases(t, dir)
-	if everyOptionSet {
+	if fixture.Exhaustive() {
 		list = append(list, mendableStages(t)...)
 	} else {
 		list = slices.DeleteFunc(list, func(m mendable) bool {

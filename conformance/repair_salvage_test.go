@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/fixture"
 	"kafsck/repair/plan"
 )
 
@@ -23,7 +24,7 @@ func TestSalvagedStarts(t *testing.T) {
 	kafsck := buildKafsck(t)
 	dir := inMemory(t)
 	list := mendableCases(t, dir)
-	if everyOptionSet {
+	if fixture.Exhaustive() {
 		list = append(list, mendableStages(t)...)
 	} else {
 		list = slices.DeleteFunc(list, func(m mendable) bool { return !slices.Contains(salvageCases, m.name) })
@@ -44,7 +45,7 @@ func TestSalvagedStarts(t *testing.T) {
 		tally[m.verdict]++
 	}
 	t.Log(len(list), "cases and stages:", tally)
-	if !everyOptionSet && tally["salvaged"]+tally["salvaged, with gaps"] != len(salvageCases) {
+	if !fixture.Exhaustive() && tally["salvaged"]+tally["salvaged, with gaps"] != len(salvageCases) {
 		t.Errorf("want %d salvaged", len(salvageCases))
 	}
 }

@@ -3,9 +3,10 @@
 # the conformance tests. Everything that is built lands in target/.
 #
 #   run.sh [--brokers] [GO-TEST-FLAG...]
+#   run.sh --part PART/PARTS
 #
 # Four tests always start brokers: on forks, repairs, the drill and the survey. --brokers adds
-# the long ones and brokers of older releases.
+# the long ones and brokers of older releases, and --part runs only a part of those.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -63,8 +64,7 @@ fi
 
 export PYTHONDONTWRITEBYTECODE=1
 flags=()
-if [[ ${1:-} == --brokers ]]; then
-	shift
+if [[ ${1:-} == --brokers || ${1:-} == --part ]]; then
 	for version in 4.3.1 3.9.1 3.7.2 3.5.2 2.8.2 2.4.1; do
 		if newer_than "target/.lab-$version" "$lab"; then
 			mvn -q -B -Dstyle.color=never -f "$lab" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab-$version"
@@ -82,6 +82,11 @@ if [[ ${1:-} == --brokers ]]; then
 		touch target/.lab-streams
 	fi
 	PATH=$PWD/target/venv/bin:$PATH # librdkafka
+	if [[ $1 == --part ]]; then
+		make -s -C .. .build/checks
+		cd .. && exec .build/checks live "${2:-}"
+	fi
+	shift
 	flags=(-tags broker -timeout 3h -p 1) # packages side by side would starve their brokers
 fi
 

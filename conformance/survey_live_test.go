@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -29,12 +28,7 @@ var notFromThisCluster = map[string]string{
 // TestLiveSurvey runs lab/survey.py. A field that a real broker has never filled may be empty because its request fails.
 func TestLiveSurvey(t *testing.T) {
 	t.Parallel()
-	program := filepath.Join(t.TempDir(), "kafsck-restore")
-	if out, err := exec.Command("go", "-C", "..", "build", "-o", program, "./cmd/kafsck-restore").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	folder := labFolder(t)
-	runInLab(t, "survey.py", program, "../target/lab", folder, "20960")
+	folder := runInLab(t, "survey.py $BIN/kafsck-restore $JARS $WORK $PORT")
 	answers, err := os.ReadFile(filepath.Join(folder, "answers.jsonl"))
 	if err != nil {
 		t.Fatal(err)

@@ -37,4 +37,26 @@ func FreeAddress(t testing.TB) string {
 	return address(Free(t))
 }
 
+// The blocks lie above the ports that the lab takes by default, and below the ephemeral ones.
+const (
+	firstBlock = 24000
+	blockSize  = 50
+	blocks     = 100
+)
+
+// Block returns the first of 49 ports that no other test uses until this one has ended. Tests run in several processes,
+// so a listener on the port after those marks the block as taken.
+func Block(t testing.TB) int {
+	t.Helper()
+	for i := range blocks {
+		port := firstBlock + (os.Getpid()+i)%blocks*blockSize
+		if mark, err := net.Listen("tcp", address(port+blockSize-1)); err == nil {
+			t.Cleanup(func() { mark.Close() })
+			return port
+		}
+	}
+	t.Fatalf("no block of ports from %d on is free", firstBlock)
+	return 0
+}
+
 func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }

@@ -1,6 +1,0 @@
-//go:build broker
-
-package conformance
-
-// everyOptionSet: run TestKafkaFormatLive with all of kafkaOptionSets.
-const everyOptionSet = true
