@@ -64,7 +64,7 @@ func TestVerbsAgreeOnOrdinaryInput(t *testing.T) {
 func TestGroupsThatResumedAfterALoss(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "the busy recording")
 	t.Parallel()
-	root := fixture.Unpack(t, "busy")
+	root := fixture.Shared(t, "busy")
 	// Commits may be gone in both stages: all replicas of an offsets partition crashed.
 	for _, stage := range []string{"incident", "healed"} {
 		expectProse(t, "groups --full", root+"/"+stage, 3, "^READ LOST billing", "read lost offsets", `Get the verdict.* [$] kafsck \S+/`+stage+"$")

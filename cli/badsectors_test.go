@@ -338,8 +338,8 @@ func TestRebuildGoesOnUnlessABadSectorMayHideTheNewestRecords(t *testing.T) {
 }
 
 func TestAdoptionTakesAnotherCopyThanOneWithABadSector(t *testing.T) {
-	recording := sure(filepath.EvalSymlinks(fixture.Unpack(t, "way-back")))
-	old, cluster := filepath.Join(recording, "deleted", "deleted"), filepath.Join(recording, "deleted", "recreated")
+	recording := sure(filepath.EvalSymlinks(fixture.Unpack(t, "way-back/deleted")))
+	old, cluster := filepath.Join(recording, "deleted"), filepath.Join(recording, "recreated")
 	readable := copyOf(t, cluster)
 	_, file := planOn(t, []string{readable}, "--adopt", "orders", "--with", old)
 	runWith(t, succeeds, "repair", "apply", file, "--in-place")

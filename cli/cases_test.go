@@ -50,7 +50,7 @@ var beside = map[string]string{"BR-81": "epoch-start-wrong"}
 // was written down for it is raised, the sound ones raise nothing above a note,
 // and nothing is worse than the worst that was expected.
 func TestDamagedCases(t *testing.T) {
-	dir := fixture.Unpack(t, "cases")
+	dir := fixture.Shared(t, "cases")
 	order := []string{"note", "warning", "damage", "loss"}
 	for i, c := range damagedCases(t, dir) {
 		if testing.Short() && i%10 != 0 {

@@ -46,7 +46,7 @@ func TestEvidenceOfCases(t *testing.T) {
 	if testing.Short() {
 		return // the words of check, which TestDamagedCases runs
 	}
-	dir := fixture.Unpack(t, "cases")
+	dir := fixture.Shared(t, "cases")
 	for id, want := range map[string][]string{
 		"BR-26a": {"offsets 10–14: checksum mismatch: inner message 3 crc at decompressed byte 147: expected 0xb5b2feb3, found 0xb5b3feb3"},
 		"BR-26b": {"position 9204, 2,184 bytes, offsets 240–249: malformed record: recordCount at byte 2184: expected 10 records, found 9"},

@@ -189,7 +189,7 @@ func TestExtendFromBundles(t *testing.T) {
 // TestExtendIsNotPlanned: replicas that lag, diverge or run are left to Kafka.
 func TestExtendIsNotPlanned(t *testing.T) {
 	t.Parallel()
-	busy := fixture.Unpack(t, "busy")
+	busy := fixture.Shared(t, "busy")
 	for _, stage := range []string{"healthy-frozen", "healthy-hot", "incident"} {
 		out := runWith(t, anyVerdict, "repair", "plan", "--json", "--topic", "safe", filepath.Join(busy, stage))
 		if strings.Contains(out, `"kind":"extend"`) || !strings.Contains(out, `"repair-plan"`) {

@@ -49,7 +49,7 @@ func askGroups(t *testing.T, args ...string) (code int, by map[string]groupLine)
 // The expected offsets are those that the clients of the recording were seen to miss or to read again.
 func TestGroupsAfterUncleanElections(t *testing.T) {
 	t.Parallel()
-	root := fixture.Unpack(t, "recovery-unclean-election")
+	root := fixture.Shared(t, "recovery-unclean-election")
 	code, by := askGroups(t, filepath.Join(root, "incident"))
 	for name, l := range by {
 		switch {
@@ -79,7 +79,7 @@ func TestGroupsAfterUncleanElections(t *testing.T) {
 
 func TestGroupsAfterAPowerCut(t *testing.T) {
 	t.Parallel()
-	root := fixture.Unpack(t, "recovery-power-loss")
+	root := fixture.Shared(t, "recovery-power-loss")
 	for stage, want := range map[string]int{"power": exit.Findings | exit.Incomplete, "power-restarted": exit.Incomplete} {
 		code, by := askGroups(t, filepath.Join(root, stage))
 		if code != want || by["__consumer_offsets-0"].Cause != "crash" || by["__share_group_state-1"].Cause != "crash" {

@@ -77,14 +77,14 @@ func TestOwnLossesAreKnown(t *testing.T) {
 
 func TestKnownOnLaterCopies(t *testing.T) {
 	t.Parallel()
-	recovered, power := fixture.Unpack(t, "recovery-recovered"), fixture.Unpack(t, "recovery-power-loss")
-	election := fixture.Unpack(t, "recovery-unclean-election")
+	recovered, power := fixture.Shared(t, "recovery-recovered"), fixture.Shared(t, "recovery-power-loss")
+	election := fixture.Shared(t, "recovery-unclean-election")
 	cases := [][2][]string{
 		{{election + "/incident"}, {recovered + "/recovered"}},
 		{{power + "/power"}, {power + "/power-restarted"}},
 	}
 	if fixture.Exhaustive() {
-		busy := fixture.Unpack(t, "busy")
+		busy := fixture.Shared(t, "busy")
 		cases = append(cases, [2][]string{{busy + "/incident"}, {busy + "/healed"}}, [2][]string{{election + "/incident"}, {election + "/incident", "--running=2,3"}})
 	}
 	for _, c := range cases {
@@ -270,7 +270,7 @@ func TestBadKnownFiles(t *testing.T) {
 
 func TestRecordsAtRiskAreNoKnownLoss(t *testing.T) {
 	t.Parallel()
-	root := fixture.Unpack(t, "recovery-power-loss")
+	root := fixture.Shared(t, "recovery-power-loss")
 	before, after := root+"/power", root+"/power-restarted"
 	file := saveLosses(t, before)
 	for _, c := range []struct {

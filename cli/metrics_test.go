@@ -66,7 +66,7 @@ func TestMetrics(t *testing.T) {
 		requireMetrics(t, lost+` findings{severity="damage"}=`, "merge", saveShards(t, runShards(1, "loss", stage)...))
 	})
 	form(t, "one broker cannot rule out a loss", func(t *testing.T) {
-		busy := fixture.Unpack(t, "busy")
+		busy := fixture.Shared(t, "busy")
 		requireMetrics(t, `run_complete=0 undetermined_partitions=47 lost_partitions= lost_records{committed="yes"}=`, filepath.Join(busy, "healed", "broker-1"))
 		requireMetrics(t, "run_complete=1 undetermined_partitions=0 lost_partitions=0", filepath.Join(busy, "healthy-frozen"))
 	})
@@ -83,7 +83,7 @@ func TestMetrics(t *testing.T) {
 		requireMetrics(t, "run_complete=0 unread_inputs=1", "merge", saveShards(t, runShards(2, stage)[1]))
 	})
 	form(t, "bundles of recent segments only", func(t *testing.T) {
-		base := fixture.Unpack(t, "compaction")
+		base := fixture.Shared(t, "compaction")
 		recent := bundleEachBroker(t, stagesOf(t, "compaction", base)[0], "--since", "1s")
 		for _, args := range [][]string{{recent}, {"merge", saveShards(t, runShards(2, recent)...)}} {
 			if got := requireMetrics(t, "run_complete=0", args...); got["skipped_segments"] == "0" || got["skipped_segments"] == "" {

@@ -278,7 +278,7 @@ func expectAgreement(t *testing.T, what, dir string) (unsafe bool) {
 func TestVerbsAgreeOnStarts(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "three verbs on every case, and on five damages of every file of a node")
 	t.Parallel()
-	cases := fixture.Unpack(t, "cases")
+	cases := fixture.Shared(t, "cases")
 	for _, c := range damagedCases(t, cases) {
 		expectAgreement(t, c.ID, filepath.Join(cases, c.ID))
 	}

@@ -17,7 +17,7 @@ import (
 // The clients of these recordings saw the duplicates, the uncopied records and the partial transactions that are listed here.
 func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
 	t.Parallel()
-	root := fixture.Unpack(t, "pipelines")
+	root := fixture.Shared(t, "pipelines")
 	for name, saw := range map[string]struct {
 		twice, uncopied int64
 		partial         []string // where the visible records of ledger's transactions begin

@@ -32,6 +32,7 @@ serve
 type fleet struct {
 	t             *testing.T
 	desk, cluster string
+	recording     string
 	locks         []*os.File
 }
 
@@ -40,7 +41,9 @@ func newFleet(t *testing.T, recording, stage string) *fleet {
 	if testing.Short() {
 		t.Skip("the program that it builds is without the race detector")
 	}
-	return fleetOf(t, filepath.Join(fixture.Unpack(t, recording), stage))
+	f := fleetOf(t, fixture.Unpack(t, recording+"/"+stage))
+	f.recording = recording
+	return f
 }
 
 func fleetOf(t *testing.T, cluster string) *fleet {
@@ -157,13 +160,16 @@ func (f *fleet) advance(stage string) {
 	if err := os.RemoveAll(f.cluster); err != nil {
 		f.t.Fatal(err)
 	}
-	if err := os.Rename(filepath.Join(filepath.Dir(f.cluster), stage), f.cluster); err != nil {
+	if err := os.Rename(fixture.Unpack(f.t, f.recording+"/"+stage), f.cluster); err != nil {
 		f.t.Fatal(err)
 	}
 	f.run(slices.Collect(maps.Keys(nodesOf(f.t, f.cluster)))...)
 }
 
 func afterPowerCut(t *testing.T) *fleet { return newFleet(t, "recovery-power-loss", "power") }
+
+// afterSmallPowerCut has the brokers 3, 4 and 8, with a hundredth of the bytes.
+func afterSmallPowerCut(t *testing.T) *fleet { return newFleet(t, "drills", "power") }
 
 func afterElection(t *testing.T) *fleet {
 	f := newFleet(t, "unclean-election", "stage-b")

@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	startAll = "Start brokers 1, 2 and 3"
-	noStart  = "!Start broker"
+	startAll   = "Start brokers 1, 2 and 3"
+	startSmall = "Start brokers 3, 4 and 8"
+	noStart    = "!Start broker"
 )
 
 func TestRecoverAfterAPowerCut(t *testing.T) {
@@ -35,7 +36,7 @@ func TestRecoverAfterAPowerCut(t *testing.T) {
 
 	code, out, _ := f.kafsck("recover", "incident-1", "--yes") // the folder has the nodes
 	f.requires(out, "REPAIR ", startAll)
-	if got := missingAcks(t, filepath.Dir(f.cluster), f.cluster); got != 368 || code != exit.Findings {
+	if got := missingAcks(t, fixture.Shared(t, f.recording), f.cluster); got != 368 || code != exit.Findings {
 		t.Errorf("the exit code is %d, and %d acknowledged records are missing, want the 368 that no disk has", code, got)
 	}
 	for _, host := range []string{"kafka-1", "kafka-2", "kafka-3"} {
@@ -96,10 +97,10 @@ func TestRecoverLeavesAHealthyClusterAlone(t *testing.T) {
 
 func TestRecoverAsksOnATerminal(t *testing.T) {
 	t.Parallel()
-	f := afterPowerCut(t)
+	f := afterSmallPowerCut(t)
 	before := contentsOf(t, f.cluster)
 	run := f.onTerminal()
-	run.sees("Apply this repair on kafka-1, kafka-2 and kafka-3? [y/N]")
+	run.sees("Apply this repair on kafka-3, kafka-4 and kafka-8? [y/N]")
 	run.typed("\n")
 	if code := run.ends(); code != exit.Findings || f.has("incident-1/patches") {
 		t.Errorf("the exit code is %d, or patches were written", code)
@@ -111,7 +112,7 @@ func TestRecoverAsksOnATerminal(t *testing.T) {
 	run.typed("y\n")
 	run.sees("Is that done?")
 	run.typed("y\n")
-	run.sees("nodes 1, 2 and 3 are not up")
+	run.sees("nodes 3, 4 and 8 are not up")
 	run.typed("\x03")
 	if code := run.ends(); code != exit.Interrupted {
 		t.Errorf("the exit code is %d", code)
@@ -147,7 +148,7 @@ func TestRecoverAsksForAMissingNode(t *testing.T) {
 // Whatever happens to one request, no start is advised, and the next run has the result of an undisturbed one.
 func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 	t.Parallel()
-	undisturbed := afterPowerCut(t)
+	undisturbed := afterSmallPowerCut(t)
 	original := copyOf(t, undisturbed.cluster)
 	undisturbed.recover(exit.Findings, "--yes")
 	want := contentsOf(t, undisturbed.cluster)
@@ -161,7 +162,7 @@ func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 		"killed after":  `serve >/dev/null; kill -9 $PPID`,
 		// The node's kafsck is killed as soon as it has begun to change the directory.
 		"node killed": `[ $request = 3 ] || exit; exec 3<&0; eval "exec $command" <&3 >/dev/null & ` +
-			`until set -- "$cluster"/broker-1/d1/` + logdir.UnfinishedRepair + `*; [ -e "$1" ] || [ $((n += 1)) -gt 50000 ]; do :; done; kill -9 $!`,
+			`until set -- "$cluster"/broker-3/` + logdir.UnfinishedRepair + `*; [ -e "$1" ] || [ $((n += 1)) -gt 50000 ]; do :; done; kill -9 $!`,
 	}
 	for name, fault := range faults {
 		for request := 1; request <= 3; request++ {
@@ -171,15 +172,15 @@ func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 			t.Run(fmt.Sprint(name, " ", request), func(t *testing.T) {
 				t.Parallel()
 				f := fleetOf(t, copyOf(t, original))
-				f.hook(fmt.Sprintf(`request=%d cluster=%s; if [ $host = kafka-1 ] && [ $(grep -c ^kafka-1 "$desk/requests") -ge $request ]; then %s; exit; fi`,
+				f.hook(fmt.Sprintf(`request=%d cluster=%s; if [ $host = kafka-3 ] && [ $(grep -c ^kafka-3 "$desk/requests") -ge $request ]; then %s; exit; fi`,
 					request, visible.Word(f.cluster), fault))
 				if strings.HasPrefix(name, "killed") {
 					f.requires(f.recover(-1, "--yes"), noStart)
 				} else {
-					f.requires(f.recover(exit.Incomplete, "--yes"), "kafka-1: ", "!kafka-2: ", noStart)
+					f.requires(f.recover(exit.Incomplete, "--yes"), "kafka-3: ", "!kafka-4: ", noStart)
 				}
 				f.hook("")
-				f.requires(f.recover(exit.Findings, "--yes"), startAll)
+				f.requires(f.recover(exit.Findings, "--yes"), startSmall)
 				requireSameContents(t, "after the second run", contentsOf(t, f.cluster), want)
 			})
 		}
@@ -188,24 +189,24 @@ func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 
 func TestRecoverTakesTurnsWithAnOperator(t *testing.T) {
 	t.Parallel()
-	f := afterPowerCut(t)
+	f := afterSmallPowerCut(t)
 	dirs := nodesOf(t, f.cluster)
 	f.kafsck("--keep", "incident-1", collectNodes(t, f.cluster))
 	f.requires(f.recover(exit.Findings), "PLAN")
 	f.kafsck("repair", "apply", "incident-1/plan.json", "--patches", "incident-1/patches")
-	f.kafsck(append([]string{"repair", "apply", "incident-1/patches/broker-2.patch"}, dirs["2"]...)...)
+	f.kafsck(append([]string{"repair", "apply", "incident-1/patches/broker-4.patch"}, dirs["4"]...)...)
 	f.requires(f.recover(exit.Findings), "--yes", noStart)
-	patch := f.path("incident-1/patches/broker-3.patch")
+	patch := f.path("incident-1/patches/broker-8.patch")
 	intact := contentOf(patch)
 	write(t, patch, "PK")
-	f.requires(f.recover(exit.Incomplete, "--yes"), "broker-3.patch", noStart)
+	f.requires(f.recover(exit.Incomplete, "--yes"), "broker-8.patch", noStart)
 	write(t, patch, intact)
-	f.requires(f.recover(exit.Findings, "--yes"), "verified kafka-1 and kafka-3", startAll)
-	f.requires(f.recover(exit.Findings), "!REPAIR", startAll)
+	f.requires(f.recover(exit.Findings, "--yes"), "verified kafka-3 and kafka-8", startSmall)
+	f.requires(f.recover(exit.Findings), "!REPAIR", startSmall)
 
-	f.kafsck("repair", "undo", dirs["3"][0])
+	f.kafsck("repair", "undo", dirs["8"][0])
 	f.requires(f.recover(exit.Findings), "--yes", noStart)
-	f.requires(f.recover(exit.Findings, "--yes"), "verified kafka-3", startAll)
+	f.requires(f.recover(exit.Findings, "--yes"), "verified kafka-8", startSmall)
 }
 
 func TestRecoverNoticesAnEarlyStart(t *testing.T) {
@@ -269,7 +270,7 @@ func TestRecoverGoesOnWithoutANodeOnlyIfItIsDeclaredDead(t *testing.T) {
 // A node that has died without its patch must not start with the others, because Kafka could elect it.
 func TestRecoverGoesOnIfANodeDiesDuringTheRepair(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "drills", "power")
+	f := afterSmallPowerCut(t)
 	f.recover(exit.Findings)
 	f.hook(`[ $host != kafka-4 ] || exit 255`)
 	f.requires(f.recover(exit.Incomplete, "--yes"), "They wait for these steps: apply the patches", "A start now can", "--dead ID", noStart)

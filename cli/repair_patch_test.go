@@ -151,7 +151,7 @@ func requireNoHigherOffsets(t *testing.T, file, limits string) {
 
 func TestPatchesOfDamagedCases(t *testing.T) {
 	t.Parallel()
-	dir := fixture.Unpack(t, "cases")
+	dir := fixture.Shared(t, "cases")
 	const indexCache = "BR-83" // a bundle has nothing of remote-log-index-cache
 	// Each of these needs something of a bundle that the others do not.
 	always := []string{"BR-51", "BR-56c", "BR-56g", "BR-64a", "BR-69b", "BR-91"}

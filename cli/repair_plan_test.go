@@ -49,7 +49,7 @@ var planBeside = map[string][]string{
 // and each plan is read back as it was made.
 func TestPlannedCases(t *testing.T) {
 	t.Parallel()
-	dir := fixture.Unpack(t, "cases")
+	dir := fixture.Shared(t, "cases")
 	cases := damagedCases(t, dir)
 	if !fixture.Exhaustive() {
 		cases = sampled(cases, 7)
@@ -120,7 +120,7 @@ func TestPlannedCases(t *testing.T) {
 // result.
 func TestPlanReads(t *testing.T) {
 	t.Parallel()
-	dir := fixture.Unpack(t, "cases")
+	dir := fixture.Shared(t, "cases")
 	work := t.TempDir()
 	planFile, out := filepath.Join(work, "plan.json"), filepath.Join(work, "out")
 	if code, _, errs := kafsck("repair", "plan", filepath.Join(dir, "BR-25b"), "--out", planFile); code != 1 {

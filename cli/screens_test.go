@@ -133,7 +133,7 @@ func TestAnUnknownCommandIsJudgedBeforeItsFlags(t *testing.T) {
 
 func TestNumbersCountWhatExists(t *testing.T) {
 	exhaustiveInParallel(t)
-	busy := fixture.Unpack(t, "busy")
+	busy := fixture.Shared(t, "busy")
 	const checkpoint = "/broker-1/replication-offset-checkpoint"
 	expectProse(t, "verdict", busy+"/incident", 3, "NO LEADER 14 partitions have no leader; in 8 of them")
 	expectProse(t, "verdict", busy+"/healed/broker-1", 2, "33 partitions had an unclean election .* chose broker 5\\.")

@@ -41,7 +41,7 @@ func clientRecords(t *testing.T, file string) map[clientRecord]bool {
 
 func TestChangesAddUpToWhatTheClientsMiss(t *testing.T) {
 	t.Parallel()
-	root := fixture.Unpack(t, "busy")
+	root := fixture.Shared(t, "busy")
 	read, missing := clientRecords(t, root+"/read.jsonl"), map[string][]int64{}
 	for r := range clientRecords(t, root+"/acks.jsonl") {
 		isComplete := r.Topic != "brief" && r.Topic != "state" // retention and compaction thin out the final read
