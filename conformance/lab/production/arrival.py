@@ -172,7 +172,9 @@ def judge(fault: Fault, answers: Answers, missing: list[Row], has_prestart: bool
         crash = of_type(answers.first, "verdict")[0]["crashes"][0]
         early = fault.crashed_ms - crash["fromTimeMs"]
         yield Result(-CLOCK_MS <= early <= 5 * CLOCK_MS and fault.crashed_ms <= crash["toTimeMs"], f"the last sign of life is {early:.0f} ms before the crash")
-        yield Result("cannot commit" in " ".join(answers.verdict.split()), "the blocked producer is named")
+        # The moment of the crash decides whether the producer is blocked. One that kafsck has missed does not commit again.
+        is_named = "cannot commit" in " ".join(answers.verdict.split())
+        yield Result(is_named == ("stop the brokers" in answers.actions), "a producer is named as blocked exactly if the brokers are stopped for it")
     yield Result(("No disk had them" in answers.postmortem) == has_prestart, "the postmortem says that no disk had the records only if prestart has shown that")
     spans = spans_in(answers.postmortem)
     written = (row["timestamp"] for row in missing if row["topic"] in PLAIN)
