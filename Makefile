@@ -121,7 +121,7 @@ offline: ## the binary of kafsck has no HTTP server and no HTTP client
 
 .PHONY: workflow
 workflow: ## actionlint accepts the GitHub workflows
-	go -C tools tool actionlint ../.github/workflows/*.yml
+	go -C tools tool actionlint $(abspath $(wildcard .github/workflows/*.yml))
 
 .PHONY: lint
 lint: fmt tidy vet staticcheck python workflow schema
