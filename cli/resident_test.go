@@ -87,7 +87,10 @@ func takeResident() (*resident, error) {
 var residentProgram = sync.OnceValue(func() string { return sure(exec.LookPath(ResidentName)) })
 
 // UsesResidents is false in the long checks, where every command has a process of its own, as it has for users.
-func UsesResidents() bool { return !fixture.Exhaustive() && !testing.Short() }
+// Coverage needs that too, because it is summed up before the residents end.
+func UsesResidents() bool {
+	return !fixture.Exhaustive() && !testing.Short() && testing.CoverMode() == ""
+}
 
 // RunResident runs kafsck in a directory, with an environment and an empty standard input.
 func RunResident(dir string, env, args []string) (out historytest.Output, err error) {
@@ -107,7 +110,7 @@ func RunResident(dir string, env, args []string) (out historytest.Output, err er
 	return out, nil
 }
 
-// WithResidents runs the tests, and then lets the residents end by themselves, so that they write their coverage.
+// WithResidents runs the tests, and then waits for the residents to end.
 func WithResidents(run func() int) int {
 	residentProgram()
 	code := run()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/fixture"
 	"kafsck/internal/historytest"
 )
 
@@ -64,7 +65,8 @@ func TestOperatorAndLawsReadNoSentence(t *testing.T) {
 	must(t, err)
 	trials, err := allTrials(scripts, 1)
 	must(t, err)
-	for _, trial := range trials {
+	for i := 0; i < len(trials); i += fixture.Size(10, 1) {
+		trial := trials[i]
 		w.try(trial, options{shapes: string(closedLoop)})
 		if got, want := trial.results[closedLoop].Outcome, stored[trial.name][closedLoop]; got != want {
 			t.Errorf("%s: without the sentences, the outcome is %v, want %v: %v", trial.name, got, want, trial.failures)
