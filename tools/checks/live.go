@@ -148,7 +148,7 @@ func runOnClusters(tests []test) error {
 		free <- struct{}{}
 		running.Go(func() {
 			defer func() { <-free }()
-			r := compiled.run(t, nil, "-test.timeout=1h")
+			r := compiled.run(t, nil, "-test.timeout=1h", "-test.v")
 			if err := os.WriteFile(filepath.Join(logFolder, t.name+".txt"), r.output, 0o644); err != nil {
 				r.err = err
 			}

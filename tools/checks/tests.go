@@ -100,7 +100,7 @@ type result struct {
 
 // run runs one test in a process of its own.
 func (p programs) run(t test, environment []string, flags ...string) result {
-	cmd := exec.Command(p[t.dir], append(flags, "-test.v", "-test.run=^"+t.name+"$")...)
+	cmd := exec.Command(p[t.dir], append(flags, "-test.run=^"+t.name+"$")...)
 	cmd.Dir = t.dir
 	cmd.Env = append(cmd.Environ(), environment...)
 	// A broker that a failed test leaves behind may keep the output open.
