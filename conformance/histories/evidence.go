@@ -78,7 +78,7 @@ func (o *operator) seesOneBroker() bool {
 	return (name == "one-broker" || name == askingHabit) && len(o.Brokers) > 1
 }
 
-func (o *operator) copyDisks(dir string) error { return copyTree(o.disks, dir) }
+func (o *operator) copyDisks(dir string) error { return historytest.CopyTree(o.disks, dir) }
 
 func (o *operator) collectBundles(dir string) error {
 	return historytest.Collect(o.history.Kafsck, o.disks, dir)

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -33,25 +32,6 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// copyTree copies a folder with the times of its files, as cp -a does.
-func copyTree(from, to string) error {
-	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
-		target := to + strings.TrimPrefix(path, from)
-		if err != nil {
-			return err
-		}
-		if entry.IsDir() {
-			return os.MkdirAll(target, 0o755)
-		}
-		info, errInfo := entry.Info()
-		content, errContent := os.ReadFile(path)
-		if err := errors.Join(errInfo, errContent); err != nil {
-			return err
-		}
-		return errors.Join(os.WriteFile(target, content, info.Mode()), os.Chtimes(target, info.ModTime(), info.ModTime()))
-	})
-}
-
 // save copies a history, its shapes and its loop to the new folder out/name.
 func save(h *historytest.History, out, name string) error {
 	truth, err := json.Marshal(h.Truth)
@@ -63,7 +43,7 @@ func save(h *historytest.History, out, name string) error {
 		return err
 	}
 	return errors.Join(
-		copyTree(h.Scratch, dir),
+		historytest.CopyTree(h.Scratch, dir),
 		os.WriteFile(filepath.Join(dir, "truth.json"), truth, 0o644),
 		writeLines(filepath.Join(dir, "script.txt"), h.Script),
 		writeLines(filepath.Join(dir, "story.txt"), h.Story))

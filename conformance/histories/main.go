@@ -34,7 +34,7 @@ const (
 var (
 	seedRange  = regexp.MustCompile(`^(asking-|repeats-)?(\d+)(?:-(\d+))?$`)
 	familyPart = regexp.MustCompile(`^([a-z]+)(?:/(\d{1,6}))?$`)
-	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|export|epochs|loop|twice)$`)
+	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|checkpoint|each-checkpoint|export|epochs|loop|twice)$`)
 )
 
 func main() {

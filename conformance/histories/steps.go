@@ -360,7 +360,7 @@ func (o *operator) copyLongestReplicas(brokers []int) error {
 			if p.Brokers[id-1].HasLog() || !longest.HasLog() || !slices.Contains(assigned.Replicas, id) {
 				continue
 			}
-			if err := copyTree(filepath.Join(o.disks, longest.Dir), filepath.Join(o.broker(id).LogDirs[0], p.Name)); err != nil {
+			if err := historytest.CopyTree(filepath.Join(o.disks, longest.Dir), filepath.Join(o.broker(id).LogDirs[0], p.Name)); err != nil {
 				return err
 			}
 		}
@@ -382,7 +382,7 @@ func (o *operator) replaceByLeaders(name string, id int) error {
 		return err
 	}
 	own := filepath.Join(o.disks, p.Brokers[id-1].Dir)
-	if err := errors.Join(os.RemoveAll(own), copyTree(filepath.Join(o.disks, p.Brokers[p.Leader-1].Dir), own)); err != nil {
+	if err := errors.Join(os.RemoveAll(own), historytest.CopyTree(filepath.Join(o.disks, p.Brokers[p.Leader-1].Dir), own)); err != nil {
 		return err
 	}
 	return o.copyAsAsked(step{}, nil)

@@ -91,9 +91,9 @@ func chooseShapes(h *historytest.History, t *trial, wanted string) []historytest
 	if len(withoutBroker) > 0 {
 		others = append(others, withoutBroker[chance%len(withoutBroker)], regenerated)
 	}
-	last := []historytest.Shape{closedLoop}
+	last := []historytest.Shape{oneCheckpoint, closedLoop}
 	if hasRepeats(t.script) {
-		last = []historytest.Shape{lostExport, repairedEpochs, closedLoop}
+		last = []historytest.Shape{oneCheckpoint, lostExport, repairedEpochs, closedLoop}
 	}
 	if h.IsHealthy() {
 		last = append(last, copiedTwice)

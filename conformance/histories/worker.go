@@ -78,7 +78,7 @@ func (w *worker) play(script []string) (*historytest.History, error) {
 		h.Truth, err = w.cluster.truth()
 	}
 	h.Script = script
-	return h, errors.Join(err, copyTree(filepath.Join(dir, "desk", "disks"), h.Disks))
+	return h, errors.Join(err, historytest.CopyTree(filepath.Join(dir, "desk", "disks"), h.Disks))
 }
 
 func (w *worker) kafsck(args ...string) (historytest.Output, error) {
@@ -109,6 +109,8 @@ func (w *worker) checkShape(h *historytest.History, shape historytest.Shape) (hi
 	switch shape {
 	case regenerated:
 		return w.checkRegenerated(h)
+	case oneCheckpoint, eachCheckpoint:
+		return checkCheckpoints(h, shape)
 	case lostExport:
 		return h.CheckExport()
 	case repairedEpochs:
