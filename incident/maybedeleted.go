@@ -42,7 +42,7 @@ func DeletionSignsOf(p *model.Partition) *DeletionSigns {
 	}
 	s.unsure = spans.Merge(s.unsure)
 	for _, c := range p.ReadableLive() { // a stopped cluster has no leader
-		if cleaned := cleanedBelow(c.Log); cleaned > 0 && p.Compacted() {
+		if cleaned := c.Log.GapsBelow(); cleaned > 0 && p.Compacted() {
 			s.cleanedEpoch = max(s.cleanedEpoch, c.EpochAt(cleaned-1))
 		}
 	}
@@ -63,16 +63,6 @@ func epochLedAt(p *model.Partition, ms int64) int32 {
 		}
 	}
 	return latest
-}
-
-// cleanedBelow returns the offset that a cleaner is known to have reached. A replica that has fetched a cleaned log has its
-// gaps, but no line in its own checkpoint.
-func cleanedBelow(l *replica.Log) int64 {
-	offset, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
-	for _, gap := range lists.Filter(l.Anomalies.Kept, replica.IsGap) {
-		offset = max(offset, gap.To)
-	}
-	return max(offset, l.ThinnedBelow)
 }
 
 // ByRequest reports whether a deletion of records may have included a record.

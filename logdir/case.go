@@ -284,16 +284,10 @@ type CheckpointFile struct {
 // Line returns the entry for a partition directory. The receiver may be nil. There is no entry if Kafka rejects the
 // file. Nor is there one for a -future directory beside its live directory, because the entry belongs to the live one.
 // For directories in other states, the caller decides whether the entry applies.
+// Only the code that checks or repairs the file itself may call it. All other code takes an Offset.
 func (f *CheckpointFile) Line(p *Partition) (int64, bool) {
-	if f == nil || f.OffsetFile == nil || f.Malformed != nil {
+	if f == nil || f.OffsetFile == nil || f.Malformed != nil || p.isBesideLive() {
 		return 0, false
-	}
-	if p.State == Future {
-		for _, other := range p.LogDir.Partitions {
-			if other.State == Live && other.Topic == p.Topic && other.Partition == p.Partition {
-				return 0, false
-			}
-		}
 	}
 	return f.Lookup(p.Topic, p.Partition)
 }

@@ -86,7 +86,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, BuildOptions: opt,
 		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
 		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{},
-		entries: map[*logdir.CheckpointFile]map[lineKey]int64{}, appended: map[*assemble.Target]time.Time{}}
+		appended: map[*assemble.Target]time.Time{}}
 	bundled, _ := b.bundledBrokers()
 	b.resolver.FromBundles = len(bundled) > 0
 	if err := b.chooseRelease(); err != nil {
@@ -188,10 +188,9 @@ type builder struct {
 	findingsByName map[string][]*locatedFinding            // by partition name
 	cuts, scans    map[int]bool                            // indexes of BuildOptions.Truncate and Rescan that were planned
 	dirs           map[*assemble.Target][]*dirFacts
-	lines          map[lineKey]bool                             // checkpoint lines that an action edits
-	sizes          map[*logdir.Partition][]segmentSize          // segments of the changed logs in the result
-	entries        map[*logdir.CheckpointFile]map[lineKey]int64 // caches entryOf
-	appended       map[*assemble.Target]time.Time               // caches lastAppend
+	lines          map[lineKey]bool                    // checkpoint lines that an action edits
+	sizes          map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
+	appended       map[*assemble.Target]time.Time      // caches lastAppend
 	crashState
 }
 

@@ -80,7 +80,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 
 // cleanAgain moves the cleaner's line back to an offset, if it is above a limit.
 func (w *dirPlanner) cleanAgain(a *plan.Action, limit, to int64) {
-	if w.copy.State != replica.Live || w.entryOf(w.t, plan.CleanerOffsets, w.dir) <= limit {
+	if w.copy.State != replica.Live || entryOf(w.t, plan.CleanerOffsets, w.dir) <= limit {
 		return
 	}
 	w.facts.cleanedBelow = min(w.facts.cleanedBelow, to)

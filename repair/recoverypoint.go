@@ -32,7 +32,7 @@ func (w *dirPlanner) rewritesRecoveryPoints() bool {
 
 // chooseRecoveryPoint returns the log's line for a recovery-point-offset-checkpoint that is written again.
 func (w *dirPlanner) chooseRecoveryPoint() int64 {
-	if entry := w.entryOf(w.t, plan.RecoveryPoints, w.dir); entry >= 0 && entry <= w.log.LogEndOffset {
+	if entry := entryOf(w.t, plan.RecoveryPoints, w.dir); entry >= 0 && entry <= w.log.LogEndOffset {
 		return entry
 	}
 	segments := w.log.Segments

@@ -32,27 +32,16 @@ const namedLogStarts = 20
 const noEntry = -1
 
 // entryOf returns what a damaged checkpoint of a root still says about a log, or noEntry.
-func (b *builder) entryOf(t *assemble.Target, name string, dir *logdir.Partition) int64 {
+func entryOf(t *assemble.Target, name string, dir *logdir.Partition) int64 {
 	file := t.Checkpoint(name)
-	if file == nil || file.OffsetFile == nil {
+	offset, ok := file.Line(dir) // it may repeat a line, and Kafka uses the last one
+	if !ok && file != nil && file.OffsetFile != nil {
+		offset, ok = file.IntactLine(dir.Topic, dir.Partition)
+	}
+	if !ok {
 		return noEntry
 	}
-	if file.Malformed == nil { // it repeats a line, and Kafka uses the last one
-		if offset, ok := file.Line(dir); ok {
-			return offset
-		}
-		return noEntry
-	}
-	if b.entries[file] == nil {
-		b.entries[file] = map[lineKey]int64{}
-		for _, e := range slices.Backward(file.CompleteEntries()) { // the first one wins, because junk follows the entries
-			b.entries[file][lineKey{topic: e.Topic, partition: e.Partition}] = e.Offset
-		}
-	}
-	if offset, ok := b.entries[file][lineKey{topic: dir.Topic, partition: dir.Partition}]; ok {
-		return offset
-	}
-	return noEntry
+	return offset
 }
 
 // readUnselectedLogs learns the offsets of the logs that a filter has left out, if a file that covers them is to be
@@ -102,7 +91,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		for _, name := range lists.SortedKeys(t.Live) {
 			dir := t.Live[name]
 			f := facts[name]
-			offset := b.entryOf(t, c.name, dir)
+			offset := entryOf(t, c.name, dir)
 			if f != nil { // the entry of a log that cannot be read stays as it is
 				offset = f.newLine(c.name, offset)
 			}
@@ -156,7 +145,7 @@ func (w *dirPlanner) chooseLogStart() {
 	if !w.extent.IsLineLost || w.t.Partition != nil || w.dir.State != logdir.Live {
 		return
 	}
-	entry := w.entryOf(w.t, plan.LogStarts, w.dir)
+	entry := entryOf(w.t, plan.LogStarts, w.dir)
 	if w.extent.LeftLine > 0 {
 		entry = w.extent.LeftLine
 	}

@@ -72,8 +72,8 @@ func (l *Log) estimateStretch(index int, in Span, each func(*block.Block) bool) 
 
 // density estimates which share of the present offsets of a stretch have a record.
 func (l *Log) density(s *bundle.Stretch, present []Span) float64 {
-	cleaned, listed := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
-	mayBeCleaned := !listed || s.From < cleaned
+	cleaner := l.Partition.Cleaner()
+	mayBeCleaned := !cleaner.IsListed() || s.From < cleaner.Possible
 	hasUnlistedGaps := l.Sparse || !l.listsAllGaps()
 	if isUnread(s) || !mayBeCleaned || !hasUnlistedGaps {
 		return 1

@@ -3,6 +3,8 @@ package replica
 import (
 	"math"
 
+	"kafsck/internal/lists"
+	"kafsck/logdir"
 	"kafsck/replica/anomaly"
 )
 
@@ -35,15 +37,24 @@ func (l *Log) IsUnexplainedGap(a anomaly.Anomaly) bool { return IsGap(a) && a.To
 // comparesByRecord reports whether the cleaner may have made two replicas differ at an offset.
 func (l *Log) comparesByRecord(offset int64) bool { return l.byRecord || offset < l.compactedBelow }
 
-// CleanerOffset returns the offset from which this replica's own cleaner has not touched the log, by its checkpoint. It is
-// the largest int64 if that file is lost.
-func (l *Log) CleanerOffset() int64 {
-	file := l.Partition.LogDir.CleanerOffsets
-	if line, isListed := file.Line(l.Partition); isListed {
-		return line
+// CleanedBelow bounds the offset below which a cleaner has worked on the log. Kafka writes a deleted checkpoint anew with only
+// the logs that it cleans next, and a follower copies the gaps of its leader. So without a line, the batches set the bounds.
+func (l *Log) CleanedBelow() logdir.Bounds {
+	cleaner := l.Partition.Cleaner()
+	if cleaner.IsListed() {
+		return cleaner.Bounds
 	}
-	if file == nil || file.Malformed != nil {
-		return math.MaxInt64
+	return logdir.Bounds{Proved: l.ThinnedBelow, Possible: max(cleaner.Possible, l.GapsBelow())}
+}
+
+// GapsBelow returns the offset after all that looks like the work of a cleaner: its line, any gap, and any batch that lacks records.
+func (l *Log) GapsBelow() int64 {
+	offset := max(l.Partition.Cleaner().Proved, l.ThinnedBelow)
+	for _, gap := range lists.Filter(l.Anomalies.Kept, IsGap) {
+		offset = max(offset, gap.To)
 	}
-	return 0
+	if len(l.Lineage) > 0 && l.Lineage[0].From > l.LogStartOffset {
+		offset = max(offset, l.Lineage[0].From)
+	}
+	return offset
 }

@@ -94,9 +94,8 @@ func planQuick(ctx context.Context, sources []Source, opt Options, plan probe.Op
 			}
 		}
 		if l.State == Live {
-			if cleaned, ok := l.Partition.LogDir.CleanerOffsets.Line(l.Partition); ok {
-				plan.CleanedTo = max(plan.CleanedTo, cleaned)
-			}
+			// With the possible bound, a deleted file would leave every log of its disk uncompared.
+			plan.CleanedTo = max(plan.CleanedTo, l.Partition.Cleaner().Proved)
 		}
 		logs[i], described[i] = l, d
 	}

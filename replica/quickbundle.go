@@ -32,7 +32,7 @@ func (c *Collector) readQuick(ctx context.Context, src Source, opt Options) *Log
 	}
 	// Compacted replicas are compared record by record. A skipped range would hide records that only this
 	// replica still has, and the loss would be undercounted.
-	if _, compacted := src.Partition.LogDir.CleanerOffsets.Line(src.Partition); compacted {
+	if src.Partition.Cleaner().IsListed() {
 		return nil
 	}
 	opt.TrustPreallocation = true

@@ -183,9 +183,7 @@ func missingLogs(cl *model.Cluster, b *logdir.Broker) (list []OwnLog) {
 			seen[p.Name] = true
 			x := OwnLog{ElectedPartition: predict.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number}, IsMissing: true}
 			x.OwnLog = model.OwnLog{Broker: cl.BrokerRefs[b], LogDir: d.Path, HasCleanMarker: d.CleanShutdown}
-			if d.CleanerOffsets != nil {
-				_, x.IsCleaned = d.CleanerOffsets.Lookup(p.Topic, p.Number)
-			}
+			x.IsCleaned = d.Named(p.Topic, p.Number).Cleaner().IsListed()
 			changes := changesOf(cl, p.Topic, p.Number)
 			x.Standing = model.StandingOf(changes, x.Broker)
 			x.IsUnelectable = len(changes) > 0 && model.IsUnelectable(lists.LastOrNil(changes), x.Broker)

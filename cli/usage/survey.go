@@ -159,8 +159,7 @@ func (r *Report) addCluster(cl *model.Cluster) {
 					t = &Topic{Name: p.Topic, Cluster: cl, settings: map[int32]*settings{}}
 					topics[p.Topic], r.Topics = t, append(r.Topics, t)
 				}
-				_, cleaned := d.CleanerOffsets.Line(p)
-				t.seenCompacted = t.seenCompacted || cleaned
+				t.seenCompacted = t.seenCompacted || p.Cleaner().IsListed()
 				x := &Replica{Dir: p, Disk: disk, Topic: t, Sizes: disk.measure(p), Compactable: -1}
 				r.Replicas, t.Replicas = append(r.Replicas, x), append(t.Replicas, x)
 			}

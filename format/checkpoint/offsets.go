@@ -25,6 +25,8 @@ type OffsetFile struct {
 	EndsInDigit bool
 
 	index map[topicPartition]int // position in Entries of the last line of each partition
+	// intact has the first complete line of each partition in a malformed file, because junk follows the entries.
+	intact map[topicPartition]int64
 }
 
 type topicPartition struct {
@@ -59,7 +61,19 @@ func ParseOffsets(b []byte) *OffsetFile {
 		f.EndsInDigit = last >= '0' && last <= '9'
 	}
 	f.IsCut = f.EndsInDigit && f.Malformed != nil && f.Malformed.Line == len(f.Entries)+2
+	if f.Malformed != nil {
+		f.intact = map[topicPartition]int64{}
+		for _, e := range slices.Backward(f.CompleteEntries()) {
+			f.intact[topicPartition{e.Topic, e.Partition}] = e.Offset
+		}
+	}
 	return f
+}
+
+// IntactLine returns the offset that a malformed file still has in full for a partition.
+func (f *OffsetFile) IntactLine(topic string, partition int32) (offset int64, ok bool) {
+	offset, ok = f.intact[topicPartition{topic, partition}]
+	return offset, ok
 }
 
 // CompleteEntries returns the entries that a malformed file still has in full, whatever follows them.

@@ -41,7 +41,7 @@ func (c *comparison) leadersBatches(ctx context.Context, s replica.Span) (list [
 // so the proof needs all of the leader's batches up to there.
 func (c *comparison) emptiedSegment(ctx context.Context) *int64 {
 	log := c.own.Log
-	cleaned := replica.Span{From: max(log.LogStartOffset, c.State.Log.Start), To: min(log.CleanerOffset(), c.From)}
+	cleaned := replica.Span{From: max(log.LogStartOffset, c.State.Log.Start), To: min(log.Partition.Cleaner().Possible, c.From)}
 	var empty []replica.Span
 	var bytes int64
 	for i := 1; i < len(log.Segments) && log.Segments[i-1].BaseOffset < cleaned.To; i++ {

@@ -58,7 +58,7 @@ func (c *comparison) holeAboveCleaner(ctx context.Context) *int64 {
 // suspectGaps returns the gaps above the cleaner's offset, as far as the leader serves them in the same history.
 func (c *comparison) suspectGaps() []replica.Span {
 	log := c.own.Log
-	from := max(log.CleanerOffset(), log.LogStartOffset, c.State.Log.Start)
+	from := max(log.Partition.Cleaner().Possible, log.LogStartOffset, c.State.Log.Start)
 	to := min(c.From, c.State.Log.HighWatermark)
 	if isRunning(c.own) {
 		if slices.ContainsFunc(log.Partition.Segments, isRenamed) { // the cleaner may go on while the files are read

@@ -93,9 +93,9 @@ func shortOfOwnPast(l *replica.Log, s Subject) []finding.Finding {
 // cleaned segment as the active one, a producer snapshot at the offset, and a cleaner's line that has gone back to the segment
 // (LogManager.truncateTo). After the removal of a segment, that line would be higher.
 func endsInCleanedGap(l *replica.Log) bool {
-	line, hasLine := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	cleaner := l.Partition.Cleaner()
 	last := len(l.Segments) - 1
-	if !hasLine || last < 0 || line != l.Segments[last].BaseOffset {
+	if last < 0 || (cleaner.IsListed() && !cleaner.Is(l.Segments[last].BaseOffset)) {
 		return false
 	}
 	left := leftovers(l)

@@ -51,10 +51,9 @@ func (v *view) cleanerStuck() []finding.Finding {
 		return nil
 	}
 	position, from, known := l.Segments[0].BaseOffset, "the log start offset, since cleaner-offset-checkpoint has no entry", false
-	if f := l.Partition.LogDir.CleanerOffsets; f != nil {
-		if p, ok := f.Line(l.Partition); ok {
-			position, from, known = p, f.File.Path, true
-		}
+	cleaner := l.Partition.Cleaner()
+	if line, ok := cleaner.Loaded(); ok {
+		position, from, known = line, cleaner.File.Path, true
 	}
 	if !known && !v.s.PolicyKnown {
 		return nil

@@ -52,7 +52,7 @@ func findEarlierCompaction(p *model.Partition) {
 	if p.Compacted() {
 		return
 	}
-	p.Ruling.CompactedBelow = cleanedBelow(p)
+	p.Ruling.CompactedBelow = compactedBelow(p)
 	if p.Ruling.CompactedBelow == 0 {
 		return
 	}
@@ -61,12 +61,13 @@ func findEarlierCompaction(p *model.Partition) {
 	}
 }
 
-// cleanedBelow returns the offset above which no cleaner explains a gap, or 0 if nothing shows that one has run.
-func cleanedBelow(p *model.Partition) (below int64) {
+// compactedBelow returns the offset above which no replica's cleaner explains a gap, or 0 if nothing shows that one has run.
+func compactedBelow(p *model.Partition) (below int64) {
 	line, hasLine := highestCleanerLine(p)
 	beforeChange := cleanableBeforeChange(p)
 	cleaned := line
-	if line == 0 || lacksReplica(p) { // a replica that was moved has no line, and an absent one may have a higher one
+	hasLostLine := slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.Partition.Cleaner().IsLost() })
+	if line == 0 || lacksReplica(p) || hasLostLine { // a replica that was moved has no line, and an unknown one may be higher
 		cleaned = max(line, beforeChange)
 	}
 	if cleaned == 0 && !hasLine {
@@ -83,23 +84,14 @@ func cleanedBelow(p *model.Partition) (below int64) {
 // policy changes. Like Kafka, it ignores one above the log end. One at the log start says that nothing was cleaned.
 func highestCleanerLine(p *model.Partition) (offset int64, hasLine bool) {
 	for _, c := range p.ReadableLive() {
-		line, ok := cleanerLine(c)
-		hasLine = hasLine || ok
+		cleaner := c.Log.Partition.Cleaner()
+		line := cleaner.Proved
+		hasLine = hasLine || cleaner.IsListed()
 		if line <= c.Log.LogEndOffset && line != c.Log.LogStartOffset {
 			offset = max(offset, line)
 		}
 	}
 	return offset, hasLine
-}
-
-// cleanerLine returns a copy's line in cleaner-offset-checkpoint. Even in a malformed file, it shows how far the cleaner came.
-func cleanerLine(c *model.Copy) (offset int64, ok bool) {
-	dir := c.Log.Partition
-	file := dir.LogDir.CleanerOffsets
-	if file == nil || file.OffsetFile == nil {
-		return 0, false
-	}
-	return file.Lookup(dir.Topic, dir.Partition)
 }
 
 // cleanableBeforeChange returns the end of the segments that existed while the topic was compacted, or 0 if the metadata do

@@ -16,7 +16,7 @@ func inferPolicyFromLine(p *model.Partition) {
 	r := &p.Ruling
 	isOrdinary := p.Removal == "" && !slices.Contains(model.InternalTopics, p.Topic)
 	if isOrdinary && knowsAllCleaners(p) {
-		below := cleanedBelow(p)
+		below := compactedBelow(p)
 		if slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return len(gapsAbove(c, below)) > 0 }) {
 			return
 		}
@@ -42,7 +42,7 @@ func GapAboveCleaner(p *model.Partition) (*model.Copy, anomaly.Anomaly) {
 	if len(live) < 2 {
 		return nil, anomaly.Anomaly{}
 	}
-	below := cleanedBelow(p)
+	below := compactedBelow(p)
 	for _, c := range live {
 		if gaps := gapsAbove(c, below); len(gaps) == 1 && isOnOtherReplica(p, c, gaps[0]) {
 			return c, gaps[0]
@@ -58,10 +58,8 @@ func gapsAbove(c *model.Copy, offset int64) []anomaly.Anomaly {
 	_, isCleaning := lists.Find(l.Partition.Segments, func(s *logdir.Segment) bool {
 		return s.Suffix != logdir.NoSuffix && s.BaseOffset >= l.LogStartOffset
 	})
-	_, hasLine := cleanerLine(c)
-	file := l.Partition.LogDir.CleanerOffsets
-	isFileDamaged := file == nil || file.OffsetFile == nil || file.Malformed != nil
-	mayHaveLostLine := !hasLine && (isFileDamaged || l.Sparse)
+	cleaner := l.Partition.Cleaner()
+	mayHaveLostLine := cleaner.IsLost() || (!cleaner.IsListed() && l.Sparse)
 	if isCleaning || mayHaveLostLine {
 		return nil
 	}

@@ -43,11 +43,9 @@ func findPolicy(p *model.Partition) {
 		if c.Log == nil || c.State != replica.Live && (p.Removal == "" || p.NameTaken) { // the checkpoint has no topic ids, so its entry may be of another topic
 			continue
 		}
-		if f := c.Log.Partition.LogDir.CleanerOffsets; f != nil && f.OffsetFile != nil {
-			if _, ok := f.Lookup(p.Topic, p.Number); ok {
-				inferPolicyFromLine(p)
-				return
-			}
+		if c.Log.Partition.LogDir.Named(p.Topic, p.Number).Cleaner().IsListed() {
+			inferPolicyFromLine(p)
+			return
 		}
 	}
 	for c := range p.ReadableCopies {

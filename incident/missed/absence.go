@@ -205,20 +205,16 @@ func (x *pair) neverHad(g *gap) bool {
 	if g.From >= min(x.end, lists.Last(l.Segments).BaseOffset) {
 		return true
 	}
-	line, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
-	return !l.Partition.IsLoose() && g.From >= line
+	// The possible bound would turn the records that it has missed into a loss, whenever its file is deleted.
+	return !l.Partition.IsLoose() && g.From >= l.Partition.Cleaner().Proved
 }
 
 // cleanedByOthers returns the offset below which the cleaner of another replica than the holder can have worked. The
 // witness can have fetched its gaps from any of them.
 func (x *pair) cleanedByOthers() (offset int64) {
 	for _, c := range x.p.ReadableLive() {
-		line, hasLine := c.Log.Partition.LogDir.CleanerOffsets.Line(c.Log.Partition)
-		if !hasLine && (c.Log.Sparse || c.Log.Partition.IsLoose()) && len(c.Log.Segments) > 0 {
-			line = lists.Last(c.Log.Segments).BaseOffset
-		}
 		if c != x.holder {
-			offset = max(offset, line)
+			offset = max(offset, c.Log.CleanedBelow().Possible)
 		}
 	}
 	return offset

@@ -147,8 +147,7 @@ func (x *pair) findValues(start int64) error {
 // dropReplacedByAborted leaves out the values whose absence needs no tombstone. The cleaner removes the aborted records that it
 // passes. If some are left, it had taken them for committed, because their marker or .txnindex was different then.
 func (x *pair) dropReplacedByAborted() error {
-	dir := x.witness.Log.Partition
-	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
+	cleaned := x.witness.Log.CleanedBelow().Proved
 	if len(x.values) == 0 || cleaned <= x.values[0].From {
 		return nil
 	}
@@ -262,9 +261,7 @@ func (x *pair) addUndeleted() error {
 // endsAtCleanerOffset reports whether a gap ends where the witness's cleaner has stopped. Since Kafka 4.0, the cleaner keeps the
 // last batch of its round even if that is empty (Cleaner.cleanInto), so it may not have made this gap.
 func (x *pair) endsAtCleanerOffset(g *gap) bool {
-	dir := x.witness.Log.Partition
-	offset, found := dir.LogDir.CleanerOffsets.Line(dir)
-	return found && offset == g.To
+	return x.witness.Log.Partition.Cleaner().Is(g.To)
 }
 
 func (x *pair) addValues(s replica.Span, gaps gapSummary, lacksBatch bool) {

@@ -60,10 +60,8 @@ func (p *Partition) IsCleanedBelowStart(c *Copy, t *transactions.Transaction) bo
 	if !t.Gap || t.FromSnapshot {
 		return false
 	}
-	dir := c.Log.Partition
-	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
 	start := p.LatestLogStart(c)
-	return t.Last < start && start < cleaned
+	return t.Last < start && start < c.Log.CleanedBelow().Possible
 }
 
 // NewerBelowStart returns the offsets below the start of a log at which a holder has a later leader epoch than the log begins

@@ -90,8 +90,9 @@ func (p *Partition) mayHaveTruncatedBelowSnapshots(c *Copy) bool {
 		return false
 	}
 	dir := c.Log.Partition
-	cleaned, isCleaned := dir.LogDir.CleanerOffsets.Line(dir)
-	return !dir.LogDir.CleanShutdown || (isCleaned && cleaned == lists.Last(c.Log.Segments).BaseOffset)
+	cleaner := dir.Cleaner()
+	mayHaveGoneBack := cleaner.Is(lists.Last(c.Log.Segments).BaseOffset) || (cleaner.IsLost() && p.Compacted())
+	return !dir.LogDir.CleanShutdown || mayHaveGoneBack
 }
 
 func isOrphan(s *logdir.Segment) bool { return s.Log == nil && s.Suffix == logdir.NoSuffix }

@@ -49,8 +49,7 @@ func (s Schedule) weightInFull(g *PartitionDirs) int {
 
 func mayBeCompacted(g *PartitionDirs) bool {
 	return g.Cluster.TopicConfig(g.topic).Get(clusterstate.CleanupPolicy).Has(model.CompactPolicy) || slices.ContainsFunc(g.dirs, func(m model.ReplicaDir) bool {
-		_, cleaned := m.Dir.LogDir.CleanerOffsets.Line(m.Dir)
-		return cleaned
+		return m.Dir.Cleaner().IsListed()
 	})
 }
 

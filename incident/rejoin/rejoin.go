@@ -46,7 +46,7 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	x.Standing = standingOf(p, c)
 	x.IsEndCutOff = c.IsEndCutOff
 	x.DropsRecords = c.DropsRecords
-	_, x.IsCleaned = dir.LogDir.CleanerOffsets.Line(dir)
+	x.IsCleaned = dir.Cleaner().IsListed()
 	x.TruncatedFiles = truncatedFiles(p, c)
 	x.AreTruncatedLeftOut = slices.ContainsFunc(dir.Prestart, func(end *logdir.Partition) bool { return end.Origin.SetAside && end.Origin.LeftOut != "" })
 	addMembers(&x, p)

@@ -38,7 +38,7 @@ func holdingOf(p *model.Partition, c *model.Copy, newest *model.Copy) holding {
 	}
 	h.end = l.SharedEnd(newest.Log)
 	h.forked = len(l.Lineage) > 0 && h.end < l.Lineage[len(l.Lineage)-1].To
-	cleaned, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	cleaned := l.Partition.Cleaner().Proved // a higher one would take the gap of a power cut for the cleaner's
 	if !h.forked && l.LogEndOffset <= cleaned {
 		h.end = l.LogEndOffset // the cleaner has removed the batches before an empty last segment
 	}

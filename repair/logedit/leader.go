@@ -89,7 +89,8 @@ func (r *Restoration) Fill(donor *model.Copy) (*Result, plan.Cause) {
 	s.copyOf[donor.Log] = donor
 	// The donor is one file, so nothing else would divide the batches of several segments.
 	s.target.MaxRun = r.segmentLimit()
-	cleanedBelow := r.cleanedBelow()
+	// The holes are gaps too, so Log.GapsBelow would be too high. The other gaps may come from the cleaner of a leader.
+	cleanedBelow := max(s.log.Partition.Cleaner().Possible, s.log.ThinnedBelow, r.lastGapEnd)
 	for _, h := range slices.Backward(s.holes) {
 		s.findPatch(h)
 		if !h.filled() && !s.target.Compacted {
@@ -162,13 +163,6 @@ func (r *Restoration) isDense(h *hole, donor *replica.Log) bool {
 		next = b.Next()
 	}
 	return next >= h.To
-}
-
-// cleanedBelow returns the offset from which no cleaner has touched the batches that stay. That includes the cleaner of a leader
-// from which this replica has fetched.
-func (r *Restoration) cleanedBelow() int64 {
-	log := r.Copy.Log
-	return max(log.CleanerOffset(), log.ThinnedBelow, r.lastGapEnd)
 }
 
 // leaderStart returns the log start of the running leader, or 0.

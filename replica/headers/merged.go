@@ -29,12 +29,9 @@ func (c *Corrector) isInMergedSegment(b *block.Block, following []block.Block) b
 // does not either, because a recovery would have built it from a wrong offset.
 func (c *Corrector) endsMergedSegment(b *block.Block) bool { return c.isCleaned(b) && c.isIndexed(b) }
 
+// isCleaned takes the proved bound, because it lets a batch keep an offset that looks wrong.
 func (c *Corrector) isCleaned(b *block.Block) bool {
-	if c.Partition == nil {
-		return false
-	}
-	line, _ := c.Partition.LogDir.CleanerOffsets.Line(c.Partition)
-	return b.WrittenBase < line
+	return c.Partition != nil && b.WrittenBase < c.Partition.Cleaner().Proved
 }
 
 func (c *Corrector) isIndexed(b *block.Block) bool {

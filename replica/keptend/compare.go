@@ -7,7 +7,6 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/format/bundle"
-	"kafsck/format/checkpoint"
 	"kafsck/logdir"
 	"kafsck/logdir/logseek"
 	"kafsck/segment"
@@ -25,25 +24,19 @@ type ownLog struct {
 }
 
 func ownLogOf(p *logdir.Partition) *ownLog {
-	return ownLogWith(p, p.LogDir.LogStarts, p.LogDir.CleanerOffsets)
-}
-
-func ownLogWith(p *logdir.Partition, logStarts, cleanerOffsets *logdir.CheckpointFile) *ownLog {
 	l := &ownLog{Segments: SegmentsOf(p), dir: p, epochs: EpochsOf(p)}
 	if len(l.Segments) > 0 {
 		l.start = l.Segments[0].BaseOffset
 	}
 	l.deletedBelow = l.start
-	if offset, ok := logStarts.Line(p); ok {
+	if offset, ok := p.LogStartLine().Loaded(); ok {
 		l.start = max(l.start, offset)
 		l.deletedBelow = l.start
 		if len(l.epochs) > 0 { // retention cuts this file together with the log, unless the log is tiered
 			l.deletedBelow = min(l.start, max(offset, l.epochs[0].StartOffset))
 		}
 	}
-	if offset, ok := cleanerOffsets.Line(p); ok {
-		l.cleanedTo = offset
-	}
+	l.cleanedTo = p.Cleaner().Proved // with the possible bound, a deleted file would excuse every truncation
 	return l
 }
 
@@ -154,7 +147,7 @@ func Compare(ctx context.Context, k *logdir.PrestartLog) *bundle.LogNow {
 		if dir, isReplaced = logdir.ListAgain(dir); !isReplaced {
 			break
 		}
-		now, err = ownLogWith(dir, reread(dir.LogDir.LogStarts), reread(dir.LogDir.CleanerOffsets)).compare(ctx, k)
+		now, err = ownLogOf(dir.WithCurrentOffsets()).compare(ctx, k)
 	}
 	if err != nil {
 		return &bundle.LogNow{Error: segment.PlainCause(err).Error()}
@@ -164,19 +157,6 @@ func Compare(ctx context.Context, k *logdir.PrestartLog) *bundle.LogNow {
 
 // hasOnlyLast reports whether an end identifies the last batch of its log, although none of its batches were kept.
 func hasOnlyLast(l *bundle.LogEnd) bool { return l.IsUnkept() && l.LastBytes > 0 }
-
-// reread returns a checkpoint as it is now, or else as it was. f may be nil.
-func reread(f *logdir.CheckpointFile) *logdir.CheckpointFile {
-	const maxBytes = 64 << 20
-	if f == nil {
-		return nil
-	}
-	text, err := f.File.ReadAll(maxBytes)
-	if err != nil {
-		return f
-	}
-	return &logdir.CheckpointFile{OffsetFile: checkpoint.ParseOffsets(text), File: f.File}
-}
 
 func (l *ownLog) compare(ctx context.Context, k *logdir.PrestartLog) (*bundle.LogNow, error) {
 	if l.dir.Incomplete {

@@ -83,7 +83,7 @@ func (l *Log) readCheckpoints() {
 	l.LogStart, _ = d.LogStarts.Line(dir)
 	l.HighWatermark, _ = d.HighWatermarks.Line(dir)
 	l.CleanedTo = -1
-	if offset, found := d.CleanerOffsets.Line(dir); found {
+	if offset, found := dir.Cleaner().Loaded(); found {
 		l.CleanedTo = offset
 	}
 	if active := lists.LastOrNil(l.Segments); active != nil {

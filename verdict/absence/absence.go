@@ -90,8 +90,8 @@ func (s *Subject) Copy(c *model.Copy) *Copy {
 	x.limits = []int64{x.LogStart}
 	for other := range s.ReadableCopies {
 		x.limits = append(x.limits, other.Log.LogStartOffset, other.Log.LogEndOffset)
-		if position, known := other.Log.Partition.LogDir.CleanerOffsets.Line(other.Log.Partition); known {
-			x.cleanedTo = max(x.cleanedTo, position)
+		if cleaner := other.Log.Partition.Cleaner(); cleaner.IsListed() || (cleaner.IsLost() && other.State.Served()) {
+			x.cleanedTo = max(x.cleanedTo, cleaner.Possible)
 		}
 	}
 	if x.cleanedTo < 0 {

@@ -66,9 +66,7 @@ func onlyCompacts(p *model.Partition) bool {
 // left, although the cleaner has not run since.
 func (a *account) vanishedSegments(old *replica.Log) (list []replica.Span) {
 	now := a.leader.Log
-	cleanedBefore, _ := old.Partition.LogDir.CleanerOffsets.Line(old.Partition)
-	cleaned, _ := now.Partition.LogDir.CleanerOffsets.Line(now.Partition)
-	if cleaned != cleanedBefore {
+	if mayHaveRun := now.Partition.Cleaner().Possible != old.Partition.Cleaner().Proved; mayHaveRun {
 		return nil
 	}
 	var bases []int64

@@ -100,7 +100,7 @@ func Intact(p *model.Partition, c *model.Copy) Holding {
 		h.Add(r.Epoch, r.From, r.To)
 	}
 	compacted := p.Compacted() || l.Sparse
-	cleaned, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	cleaned := l.Partition.Cleaner().Proved // a higher one would let a copy stand for records that it has lost
 	if compacted && len(l.Lineage) > 0 {
 		// The cleaner can remove every batch of an epoch, but never those at the end of the log.
 		end := max(l.Lineage[len(l.Lineage)-1].To, min(cleaned, l.LogEndOffset))

@@ -217,8 +217,7 @@ func (r *requests) addDivergence(d *model.Divergence) {
 		return
 	}
 	// A follower that was cleaned beyond the fork has dropped values in favour of records that it now loses.
-	dir := d.B.Log.Partition
-	cleaned, _ := dir.LogDir.CleanerOffsets.Line(dir)
+	cleaned := d.B.Log.CleanedBelow().Proved
 	for _, c := range r.p.ReadableLive() {
 		r.addHeaders(c)
 		if truncates && c.Log.EstimateBytes(d.CommonEnd, d.To) <= maxBytesToRead {
