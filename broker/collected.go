@@ -28,7 +28,7 @@ func replicaInput(dir *logdir.Partition, v Version) LoadInput {
 	in := LoadInput{Version: v, KeepStray: true, Clean: d.CleanShutdown}
 	in.RecoveryPoint, _ = d.RecoveryPoints.Line(dir)
 	in.LogStart, _ = d.LogStarts.Line(dir)
-	in.HighWatermark, _ = d.HighWatermarks.Line(dir)
+	in.HighWatermark, _ = dir.HighWatermark().Loaded()
 	return in
 }
 

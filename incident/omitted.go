@@ -75,13 +75,7 @@ func (inc *Incident) findOmitted() (o Omitted) {
 
 // isCheckpointedEmpty reports whether every replica has the high watermark 0.
 func isCheckpointedEmpty(cl *model.Cluster, replicas []int32, topic string, number int32) bool {
-	isEmptyIn := func(d *logdir.LogDir) bool {
-		if d.HighWatermarks == nil || d.HighWatermarks.OffsetFile == nil {
-			return false
-		}
-		watermark, found := d.HighWatermarks.Lookup(topic, number)
-		return found && watermark == 0
-	}
+	isEmptyIn := func(d *logdir.LogDir) bool { return d.Named(topic, number).HighWatermark().Possible == 0 }
 	return !slices.ContainsFunc(replicas, func(id int32) bool {
 		b := cl.Broker(id)
 		return b == nil || !slices.ContainsFunc(b.Dirs, isEmptyIn)

@@ -228,25 +228,13 @@ func (l *Log) readSmallFiles() {
 		return
 	}
 	d := p.LogDir
-	if v, ok := withoutDamagedEnd(d.HighWatermarks).Line(p); ok {
-		l.HighWatermark, l.HighWatermarkFile = &v, d.HighWatermarks.File
+	if watermark := p.HighWatermark(); watermark.IsListed() {
+		l.HighWatermark = new(watermark.Proved)
+		l.HighWatermarkFile = watermark.File
 	}
 	if v, ok := d.RecoveryPoints.Line(p); ok {
 		l.RecoveryPoint = &v
 	}
-}
-
-// withoutDamagedEnd accepts a checkpoint whose first damage follows all of its entries, as zeros after a power cut do. Kafka
-// rejects that file, but its lines are still evidence. f may be nil.
-func withoutDamagedEnd(f *logdir.CheckpointFile) *logdir.CheckpointFile {
-	const headerLines = 2
-	isMalformed := f != nil && f.OffsetFile != nil && f.Malformed != nil
-	if !isMalformed || f.Malformed.Line <= headerLines+len(f.Entries) {
-		return f
-	}
-	lines := *f.OffsetFile
-	lines.Malformed = nil
-	return &logdir.CheckpointFile{OffsetFile: &lines, File: f.File}
 }
 
 // findLogStart sets the log start offset, and the epoch caches that depend on it and on the batches.

@@ -59,9 +59,9 @@ func newLogEnd(p *logdir.Partition, e exposure, metadataMs int64) *logEnd {
 	if p.HasTopicID {
 		l.TopicID = p.TopicID.String()
 	}
-	if offset, ok := p.LogDir.HighWatermarks.Line(p); ok {
-		l.HighWatermark = &offset
-		l.CheckpointUs = p.LogDir.HighWatermarks.File.ModTime.UnixMicro()
+	if watermark := p.HighWatermark(); watermark.IsListed() {
+		l.HighWatermark = new(watermark.Proved)
+		l.CheckpointUs = watermark.File.ModTime.UnixMicro()
 	}
 	if epochs := keptend.EpochsOf(p); len(epochs) > 0 {
 		l.LatestEpoch = new(epochs.Latest())

@@ -26,7 +26,7 @@ func (x *Replica) movableSegments() int {
 			n += x.Due.ByTime
 		}
 	}
-	committed, _ := x.Dir.LogDir.HighWatermarks.Line(x.Dir)
+	committed := x.Dir.HighWatermark().Proved
 	for n = min(n, len(x.log.Segments)-1); n > 0 && x.log.End(n-1) > committed; {
 		n--
 	}

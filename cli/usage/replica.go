@@ -163,7 +163,7 @@ func (x *Replica) state() *kraft.Change {
 // watermarkAdvances reports whether the high watermark reaches the log end by itself, whatever its
 // checkpoint says. It stands still only while too few replicas are in sync (Partition.maybeIncrementLeaderHW).
 func (x *Replica) watermarkAdvances() bool {
-	if _, found := x.Dir.LogDir.HighWatermarks.Line(x.Dir); !found {
+	if _, found := x.Dir.HighWatermark().Loaded(); !found {
 		return true
 	}
 	state, needed := x.state(), int(x.settings.minISR.Int())

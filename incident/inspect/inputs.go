@@ -84,7 +84,7 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 				for _, p := range d.Partitions {
 					present[p.Name()] = true
 				}
-				if b.IDKnown && !d.Partial && !d.Incomplete && d.HighWatermarks != nil && d.HighWatermarks.OffsetFile != nil {
+				if b.IDKnown && !d.Partial && !d.Incomplete {
 					lists.AppendAt(dirs, b.ID, d)
 				}
 			}
@@ -101,7 +101,7 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 			name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
 			for _, node := range lists.Last(p.Changes).Replicas {
 				for _, d := range dirs[node] {
-					if hw, _ := d.HighWatermarks.Lookup(t.Name, id.Partition); !present[name] && hw > watermarks[name] {
+					if hw := d.Named(t.Name, id.Partition).HighWatermark().Proved; !present[name] && hw > watermarks[name] {
 						watermarks[name] = hw
 					}
 				}

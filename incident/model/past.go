@@ -275,9 +275,9 @@ func (p *Partition) hadBatches(c *Copy, x extent.Extent, s *logdir.Segment, m ex
 func CheckpointedRange(dirs []*logdir.LogDir, topic string, partition int32) (offsets replica.Span, file *logdir.File) {
 	for _, d := range dirs {
 		offsets.From = max(offsets.From, lineIn(d.LogStarts, topic, partition))
-		if hw := lineIn(d.HighWatermarks, topic, partition); hw > offsets.To {
-			offsets.To = hw
-			file = d.HighWatermarks.File
+		if watermark := d.Named(topic, partition).HighWatermark(); watermark.Proved > offsets.To {
+			offsets.To = watermark.Proved
+			file = watermark.File
 		}
 	}
 	if offsets.From >= offsets.To {

@@ -171,7 +171,7 @@ func (s *editor) extendToWatermark(h *hole) {
 	if !endsLog || !isPartlyDescribed {
 		return
 	}
-	if hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition); ok && hw > h.To {
+	if hw := s.log.Partition.HighWatermark().Proved; hw > max(h.To, 0) {
 		h.To = hw
 		h.records = -1
 	}

@@ -17,8 +17,8 @@ import (
 
 // junkLoss returns the offsets, up to the high watermark, that are lost because the log ends in junk.
 func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
-	hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition)
-	if !ok || hw <= h.From {
+	hw := s.log.Partition.HighWatermark().Proved
+	if hw <= max(h.From, 0) {
 		return nil
 	}
 	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: s.holders(s.Others, h.From, hw), Note: "the batches are missing, but the high watermark shows that committed records existed"}}

@@ -57,18 +57,17 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 		together = append(together, i)
 		for _, t := range s.tails {
 			dir := t.dir
-			checkpoint := dir.LogDir.HighWatermarks
-			watermark, ok := checkpoint.Line(dir)
+			watermark := dir.HighWatermark()
 			// High watermarks are checkpointed only every few seconds, so a small loss may show
 			// only in comparison with the other replicas.
-			below, cut := ok && watermark > t.End, t.shortLeader || t.Torn && t.longest.End > t.End
+			below, cut := watermark.Proved > t.End, t.shortLeader || t.Torn && t.longest.End > t.End
 			if (!below && !cut) || !s.stayedInSync(history, dir, moment) {
 				continue
 			}
 			short++
 			partitions[dir.Name()], uneven = true, uneven || t.longest.End > t.End
 			// Rounding preserves the order of two file times, so no slack is needed here.
-			if below && w.fileTimes && s.Times.after(t.segment.Log, checkpoint.File, 0) {
+			if below && w.fileTimes && s.Times.after(t.segment.Log, watermark.File, 0) {
 				certain++
 			} else if t.TimeMs < moment-longBefore || t.Torn { // a copy rarely catches half an append
 				old++

@@ -199,15 +199,14 @@ func (s sample) window() Window {
 			ms = min(ms, modified.UnixMilli()) // a producer's clock may be ahead
 		}
 		written = append(written, ms)
-		checkpoint := t.dir.LogDir.HighWatermarks
-		watermark, ok := checkpoint.Line(t.dir)
-		if ok && w.fileTimes {
-			checkpointMs = max(checkpointMs, s.Times.Of(checkpoint.File).UnixMilli())
+		watermark := t.dir.HighWatermark()
+		if watermark.IsListed() && w.fileTimes {
+			checkpointMs = max(checkpointMs, s.Times.Of(watermark.File).UnixMilli())
 		}
 		if t.Torn {
 			continue // a torn tail suggests a full disk or a crash; a copy rarely catches half an append
 		}
-		if below := ok && watermark > t.End; below && !w.WrittenAfter(t.segment.Log, checkpoint.File) || !below && t.shortLeader {
+		if below := watermark.Proved > t.End; below && !w.WrittenAfter(t.segment.Log, watermark.File) || !below && t.shortLeader {
 			short = append(short, ms)
 		}
 	}
@@ -256,9 +255,8 @@ func (s sample) windowWithoutRecords() Window {
 	}
 	for _, d := range s.Broker.Dirs {
 		hadRecords := func(p *logdir.Partition) bool {
-			watermark, _ := d.HighWatermarks.Line(p)
 			active := p.ActiveLog()
-			return p.State == logdir.Live && (active == nil || watermark > active.BaseOffset)
+			return p.State == logdir.Live && (active == nil || p.HighWatermark().Proved > active.BaseOffset)
 		}
 		if d.CleanShutdown || slices.ContainsFunc(d.Partitions, hadRecords) {
 			return Window{}

@@ -81,7 +81,7 @@ func (l *Log) readCheckpoints() {
 	dir := l.dir
 	d := dir.LogDir
 	l.LogStart, _ = d.LogStarts.Line(dir)
-	l.HighWatermark, _ = d.HighWatermarks.Line(dir)
+	l.HighWatermark, _ = dir.HighWatermark().Loaded()
 	l.CleanedTo = -1
 	if offset, found := dir.Cleaner().Loaded(); found {
 		l.CleanedTo = offset

@@ -307,8 +307,7 @@ func (n *namer) fitsInto(p *piece, dir *logdir.Partition) bool {
 	if after != nil {
 		return after.BaseOffset == p.to && (before != nil || hasIndex)
 	}
-	watermark, _ := n.Dir.HighWatermarks.Line(dir)
-	return hasIndex || watermark == p.to
+	return hasIndex || dir.HighWatermark().Is(p.to)
 }
 
 func (n *namer) describe(p *piece) Log {

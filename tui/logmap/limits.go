@@ -26,7 +26,7 @@ type Limits struct {
 func (e *Evidence) FindLimits(served visibility.Served) {
 	l := &e.Limits
 	if dir := cmp.Or(e.Around, e.Dir); e.State == replica.Live {
-		if offset, exists := dir.LogDir.HighWatermarks.Line(dir); exists && offset >= 0 {
+		if offset, exists := dir.HighWatermark().Loaded(); exists && offset >= 0 {
 			l.Watermark = &offset
 		}
 		l.LogStart, _ = dir.LogDir.LogStarts.Line(dir)
