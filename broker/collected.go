@@ -26,7 +26,7 @@ func LoadReplica(ctx context.Context, dir *logdir.Partition, v Version, unread [
 func replicaInput(dir *logdir.Partition, v Version) LoadInput {
 	d := dir.LogDir
 	in := LoadInput{Version: v, KeepStray: true, Clean: d.CleanShutdown}
-	in.RecoveryPoint, _ = d.RecoveryPoints.Line(dir)
+	in.RecoveryPoint, _ = dir.RecoveryPoint().Loaded()
 	in.LogStart, _ = d.LogStarts.Line(dir)
 	in.HighWatermark, _ = dir.HighWatermark().Loaded()
 	return in

@@ -38,6 +38,9 @@ func (o Offset) IsListed() bool { return o.source >= rejected }
 // IsLost reports whether the log may have had a line that went with the file, or with its damage.
 func (o Offset) IsLost() bool { return o.source == lost }
 
+// IsLeftOut reports whether Kafka has written the file without a line for the log. It creates the files without any text.
+func (o Offset) IsLeftOut() bool { return o.source == unlisted && o.File.Size > 0 }
+
 // Is reports whether the log has a line with this value.
 func (o Offset) Is(offset int64) bool { return o.IsListed() && o.Proved == offset }
 
@@ -94,6 +97,16 @@ func (p *Partition) LogStart() (start Bounds) {
 // Named stands for the directory of a partition, whether or not d has one. It only serves to look up the lines of that name.
 func (d *LogDir) Named(topic string, number int32) *Partition {
 	return &Partition{LogDir: d, Topic: topic, Partition: number}
+}
+
+// ListsLogs reports whether Kafka reads any line from a checkpoint. The receiver may be nil.
+func (f *CheckpointFile) ListsLogs() bool {
+	return f != nil && f.Malformed == nil && len(f.Entries) > 0
+}
+
+// ListsNoLog reports whether Kafka has written a checkpoint without a line. The receiver may be nil.
+func (f *CheckpointFile) ListsNoLog() bool {
+	return f != nil && f.Malformed == nil && len(f.Entries) == 0 && f.File.Size > 0
 }
 
 // offsetOf accepts a nil receiver.

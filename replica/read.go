@@ -39,8 +39,8 @@ type Log struct {
 	// the file.
 	LogEndOffset int64
 
-	// HighWatermark and RecoveryPoint come from the checkpoint files of the log directory. They are nil if those
-	// files have no entry for the partition, and for copies that a broker does not load.
+	// HighWatermark is the proved bound of Partition.HighWatermark, and RecoveryPoint is where a start begins its recovery.
+	// They are nil if there is no such line, so that any offset is possible, and for copies that a broker does not load.
 	HighWatermark     *int64
 	HighWatermarkFile *logdir.File
 	RecoveryPoint     *int64
@@ -227,12 +227,11 @@ func (l *Log) readSmallFiles() {
 	if l.State != Live && l.State != Future {
 		return
 	}
-	d := p.LogDir
 	if watermark := p.HighWatermark(); watermark.IsListed() {
 		l.HighWatermark = new(watermark.Proved)
 		l.HighWatermarkFile = watermark.File
 	}
-	if v, ok := d.RecoveryPoints.Line(p); ok {
+	if v, ok := p.RecoveryPoint().Loaded(); ok {
 		l.RecoveryPoint = &v
 	}
 }

@@ -97,10 +97,9 @@ func newSetAside(p *logdir.Partition, segments keptend.Segments, timing clusters
 
 // fallBackOnRecoveryPoint replaces a high watermark that is missing. A clean stop leaves the recovery point at the log end.
 func (l *logEnd) fallBackOnRecoveryPoint() {
-	points := l.dir.LogDir.RecoveryPoints
-	if offset, ok := points.Line(l.dir); ok && l.HighWatermark == nil {
-		l.HighWatermark = &offset
-		l.CheckpointUs = points.File.ModTime.UnixMicro()
+	if point := l.dir.RecoveryPoint(); point.IsListed() && l.HighWatermark == nil {
+		l.HighWatermark = new(point.Proved)
+		l.CheckpointUs = point.File.ModTime.UnixMicro()
 		l.Unproved = true
 	}
 }

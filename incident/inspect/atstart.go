@@ -93,7 +93,7 @@ func isCutOff(c *model.Copy, load check.Loader) bool {
 		return isEpochFileMalformed && hasOnlyActiveTail(c)
 	}
 	// A repair of the recovery points comes first, and the start then passes over the older segments.
-	hasRecoveryPoints := dir.RecoveryPoints != nil && dir.RecoveryPoints.Malformed == nil && len(dir.RecoveryPoints.Entries) > 0
+	hasRecoveryPoints := dir.RecoveryPoints.ListsLogs()
 	stays := func(a anomaly.Anomaly) bool {
 		isActive := a.Segment == len(c.Log.Segments)-1
 		if a.From < 0 {

@@ -135,13 +135,12 @@ func onlyInCheckpoints(inc *model.Inputs, cl *model.Cluster) (out []logdir.PathE
 		for _, d := range b.Dirs {
 			isEmptied := len(d.Partitions) == 0 || (d.Metadata != nil && cl.Disks[b].Metadata == nil)
 			isEntire := !d.Partial && !d.Incomplete
-			hasRecoveryPoints := d.RecoveryPoints != nil && d.RecoveryPoints.OffsetFile != nil
-			if !isEmptied || !isEntire || !hasRecoveryPoints {
+			if !isEmptied || !isEntire {
 				continue
 			}
 			var names []string
 			for _, p := range logdir.MissingDirs(d) {
-				_, hasRecoveryPoint := d.RecoveryPoints.Lookup(p.Topic, p.Number)
+				hasRecoveryPoint := d.Named(p.Topic, p.Number).RecoveryPoint().IsListed()
 				if !hasRecoveryPoint || isAccounted[p.Name] || !inc.Selects(p.Topic, p.Number) {
 					continue
 				}

@@ -13,8 +13,8 @@ import (
 // files, and leaves the high watermarks alone.
 func (p *Partition) isEmptiedByStart(c *Copy) bool {
 	dir := c.Log.Partition.LogDir
-	hasWatermarks := dir.HighWatermarks != nil && len(dir.HighWatermarks.Entries) > 0
-	if !hasWatermarks || !listsNoLog(dir.RecoveryPoints) || !listsNoLog(dir.LogStarts) {
+	hasWatermarks := dir.HighWatermarks.ListsLogs()
+	if !hasWatermarks || !dir.RecoveryPoints.ListsNoLog() || !dir.LogStarts.ListsNoLog() {
 		return false
 	}
 	return dir.CleanShutdown || (!p.hasJustGotFirstLogs(c) && !c.isRunning())
@@ -40,9 +40,9 @@ func wasLeftOutByStart(c *Copy) bool {
 	if !c.State.Served() {
 		return false
 	}
-	dir := c.Log.Partition.LogDir
-	lacksLines := lacksLine(c, dir.RecoveryPoints) && lacksLine(c, dir.LogStarts)
-	return dir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
+	dir := c.Log.Partition
+	lacksLines := dir.RecoveryPoint().IsLeftOut() && dir.LogStartLine().IsLeftOut()
+	return dir.LogDir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
 }
 
 // unlistedDeletion returns a deletion that only a copy's leader-epoch-checkpoint shows, although a well-formed
@@ -90,21 +90,6 @@ func leftLine(c *Copy) int64 {
 		}
 	}
 	return 0
-}
-
-// lacksLine reports whether a checkpoint is well-formed, and has no line for a copy.
-func lacksLine(c *Copy, f *logdir.CheckpointFile) bool {
-	_, hasLine := f.Line(c.Log.Partition)
-	return isWellFormed(f) && !hasLine
-}
-
-func isWellFormed(f *logdir.CheckpointFile) bool {
-	return f != nil && f.File.Size > 0 && f.Malformed == nil
-}
-
-// listsNoLog reports whether a checkpoint is well-formed, and has no entry.
-func listsNoLog(f *logdir.CheckpointFile) bool {
-	return isWellFormed(f) && len(f.Entries) == 0
 }
 
 // mayFollowStop reports whether the broker may have been stopped when its log ended at the entry. If its epoch file was

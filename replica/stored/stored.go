@@ -94,7 +94,7 @@ func (l *Log) readCheckpoints() {
 // rebuilt reports whether the broker dates a segment by its batches and not by its time index, because
 // it recovers the segment at its start or is still writing it.
 func (l *Log) rebuilt(i int, clean bool) bool {
-	recoveryPoint, _ := l.dir.LogDir.RecoveryPoints.Line(l.dir)
+	recoveryPoint, _ := l.dir.RecoveryPoint().Loaded()
 	return l.Files[i].Index == nil || !clean && (i == len(l.Files)-1 || l.End(i) > recoveryPoint)
 }
 
