@@ -168,7 +168,7 @@ func TestALateFirstEpochIsADeletionOnlyIfOneExplainsIt(t *testing.T) {
 			2, extent.Proved, extent.InDoubt, "epoch-file-missing log-start-file-malformed"},
 	} {
 		p := stories(t, ordersOptions(), healthyCluster(t, tc.changes))["orders-0"]
-		x := p.ExtentOf(copyOnBroker(t, p, tc.broker))
+		x := copyOnBroker(t, p, tc.broker).Extent()
 		if x.Latest.Strength != tc.want || x.Effect != tc.effect {
 			t.Errorf("%s: got %+v with effect %d, want strength %d with effect %d", name, x.Latest, x.Effect, tc.want, tc.effect)
 		}
@@ -190,7 +190,7 @@ func TestADeletionThatReachedNoFollowerIsNoDamage(t *testing.T) {
 		"metadata-expired":  {2, extent.Readable},
 	} {
 		p := stories(t, ordersOptions(), below(fixture.Tree(t, "unshared-deletions"), stage))["orders-0"]
-		if x := p.ExtentOf(copyOnBroker(t, p, want.broker)); !x.Latest.IsPossible() || x.Effect != want.effect {
+		if x := copyOnBroker(t, p, want.broker).Extent(); !x.Latest.IsPossible() || x.Effect != want.effect {
 			t.Errorf("%s: got %+v with effect %d, want a deletion with effect %d", stage, x.Latest, x.Effect, want.effect)
 		}
 		if got := faultsOf(p); strings.Contains(got, "epoch-") {
@@ -223,7 +223,7 @@ func TestALogStartAboveTheEndNeedsAnotherFile(t *testing.T) {
 		"another replica": {[]fileEdit{cut, withLines("12", logStarts, "orders 0 92")}, 92},
 	} {
 		p := stories(t, ordersOptions(), healthyCluster(t, tc.changes))["orders-0"]
-		if got := p.ExtentOf(copyOnBroker(t, p, 2)).ResumesAt(); got != tc.resumesAt {
+		if got := copyOnBroker(t, p, 2).Extent().ResumesAt(); got != tc.resumesAt {
 			t.Errorf("%s: the log resumes at %d, want %d", name, got, tc.resumesAt)
 		}
 		if got := faultsOf(p); strings.Contains(got, string(finding.LogStartBeyondEnd)) != (tc.resumesAt == 77) {

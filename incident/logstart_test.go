@@ -58,7 +58,7 @@ func TestALogStartNeedsItsEpochFileOrAnotherReplica(t *testing.T) {
 		"the epoch file is the fault": {append(deletedBelow54("13"), line), extent.Proved, "epoch-start-wrong"},
 	} {
 		p := comparedOrders(t, tc.changes)
-		if got := p.ExtentOf(copyOnBroker(t, p, 2)).Line.Strength; got != tc.want || faultsOf(p) != tc.faults {
+		if got := copyOnBroker(t, p, 2).Extent().Line.Strength; got != tc.want || faultsOf(p) != tc.faults {
 			t.Errorf("%s: got the strength %d and the findings %q, want %d and %q", name, got, faultsOf(p), tc.want, tc.faults)
 		}
 	}

@@ -55,11 +55,13 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 	}
 	compare.Prepare(ctx, in, p)
 	if opt.FilesOnly {
+		p.JudgeExtents(p.Copies...)
 		return p, true
 	}
 	ready = succeeded(p, compare.Identify(in, p))
+	p.JudgeExtents(p.Copies...)
 	for c := range p.ReadableCopies {
-		c.Log.SetDenseFrom(p.ExtentOf(c).DenseFrom())
+		c.Log.SetDenseFrom(c.Extent().DenseFrom())
 	}
 	crash.Find(in, p)
 	if ready && opt.Compare {
@@ -76,7 +78,9 @@ func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready boo
 	if !ready {
 		return
 	}
-	inspect.ListRemote(ctx, in, source, p)
+	if inspect.ListRemote(ctx, in, source, p) {
+		p.JudgeExtents(p.Copies...)
+	}
 	inspect.CheckCopies(ctx, in, p)
 	inc.unserved.Add(p.Unserved)
 	if opt.Compare && !opt.FilesOnly {

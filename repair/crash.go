@@ -83,7 +83,7 @@ func (b *builder) noteCrash(p *model.Partition) (wait bool) {
 func endAfterStart(p *model.Partition, x *tails.Extension) int64 {
 	var starts []int64
 	for _, r := range x.Replicas {
-		line := p.ExtentOf(r.Copy).Line
+		line := r.Copy.Extent().Line
 		if !line.IsProved() {
 			return x.End
 		}

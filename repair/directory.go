@@ -59,7 +59,7 @@ func (w *dirPlanner) begin() {
 	if log.LogStartSource == "epoch-file" { // a start does not take the log start from that file
 		w.start = log.Segments[0].BaseOffset
 	}
-	w.extent = w.p.ExtentOf(w.copy)
+	w.extent = w.copy.Extent()
 	w.isStartProved = w.extent.Line.IsProved() || w.start <= w.end || log.Empty()
 	w.facts = &dirFacts{dir: w.dir, first: w.extent.Local, end: w.end, epoch: log.Epochs().Latest(), cleanedBelow: math.MaxInt64,
 		hasRemotePart: w.extent.HasRemotePart(), isTiered: w.extent.Remote.IsProved(), isIntact: w.isIntact()}

@@ -63,7 +63,7 @@ func (w *dirPlanner) returnsWith(takes []tails.Take) (list []plan.Effect) {
 		readable = append(readable, replica.Span{To: w.end})
 	}
 	for _, t := range takes {
-		deleted = max(deleted, w.p.ExtentOf(t.Source).ProvedDeletion())
+		deleted = max(deleted, t.Source.Extent().ProvedDeletion())
 		readable = append(readable, replica.Span{From: t.From, To: t.To})
 	}
 	for _, s := range spans.Clip(spans.Merge(readable), start, deleted) {

@@ -41,7 +41,7 @@ func stableFrom(first int64, log *replica.Log) Stable {
 
 // FirstServed returns the lowest offset that a consumer can get from a copy.
 func FirstServed(p *model.Partition, c *model.Copy) int64 {
-	extent := p.ExtentOf(c)
+	extent := c.Extent()
 	return max(c.Log.LogStartOffset, extent.HiddenBelow())
 }
 

@@ -62,7 +62,7 @@ func (x *Exporter) partition(ctx context.Context, p *model.Partition) error {
 		src.At.TopicID, out.TopicID = "", ""
 	}
 	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
-	extent := p.ExtentOf(c)
+	extent := c.Extent()
 	start := dump.FirstServed(p, c)
 	out.From, out.To, out.LogEnd = start, c.Log.LogEndOffset, c.Log.LogEndOffset
 	if o.NamesSegmentsOf(c.Log.Partition) && !o.Committed {

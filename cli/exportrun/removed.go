@@ -105,7 +105,7 @@ func hasRemovedRecords(p *model.Partition) bool {
 
 // deletedBelow returns the start of a copy's entire log, with a deletion that may not be checkpointed yet.
 func deletedBelow(p *model.Partition, c *model.Copy) int64 {
-	return max(p.StartOf(c), p.ExtentOf(c).InDoubtBelow())
+	return max(p.StartOf(c), c.Extent().InDoubtBelow())
 }
 
 // firstOffset is the base offset of a copy's first segment.
@@ -129,7 +129,7 @@ func removalOf(p *model.Partition, c *model.Copy, out *inventory.ExportedPartiti
 		return p.Removal
 	case sharesOnlyName(p, c):
 		return model.RemovedAsStray
-	case c.State == replica.Live && out.From < max(p.StartOf(c), p.ExtentOf(c).HiddenBelow()):
+	case c.State == replica.Live && out.From < max(p.StartOf(c), c.Extent().HiddenBelow()):
 		return model.RemovedByRetention
 	}
 	return ""

@@ -132,7 +132,7 @@ var errDoubtedLine = errors.New("log-start-offset-checkpoint hides records that 
 
 // hasDoubtedLine reports whether only the other replicas or the operator can tell a wrong log start from a wrong epoch file.
 func hasDoubtedLine(p *model.Partition) bool {
-	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return p.ExtentOf(c).Line.Strength == extent.Possible })
+	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Extent().Line.Strength == extent.Possible })
 }
 
 func (r *Result) addRepaired(p *plan.Plan) {
@@ -260,7 +260,7 @@ func neededIn(ctx context.Context, p *model.Partition) []finding.Finding {
 		loaded, err := broker.LoadReplica(ctx, l.Partition, broker.Latest, l.Unread)
 		indexMatters = err == nil && (loaded.Outcome != broker.OK || loaded.LogEndOffset < l.LogEndOffset)
 	}
-	x := p.ExtentOf(live[0])
+	x := live[0].Extent()
 	var needed []finding.Finding
 	for _, f := range p.Findings {
 		lowersStart := f.Code == finding.LogStartBeyondEnd || f.Code == finding.LogStartOutdated
@@ -294,7 +294,7 @@ func hasDamagedBatches(p *model.Partition) bool {
 // mayUploadIndexes reports whether a log is tiered, and its indexes can be rebuilt. Kafka uploads a damaged index unchecked
 // and deletes the local segment. RemoteIndexCache then refuses that index, so no consumer gets past the segment.
 func mayUploadIndexes(p *model.Partition, c *model.Copy) bool {
-	return p.ExtentOf(c).Remote.IsPossible() && !hasDamagedBatches(p)
+	return c.Extent().Remote.IsPossible() && !hasDamagedBatches(p)
 }
 
 // dirsLosingLogStart returns the log directories that Kafka refuses, and in which a new log-start-offset-checkpoint may

@@ -130,5 +130,6 @@ func (s *partition) restore(clusters []*model.Cluster, typed map[string]string) 
 	for i, sides := range s.Sides {
 		p.Divergences[i].A, p.Divergences[i].B = p.Copies[sides[0]], p.Copies[sides[1]]
 	}
+	p.JudgeExtents(p.Copies...)
 	return p
 }

@@ -32,7 +32,8 @@ func (c *comparison) findHole(ctx context.Context) {
 		return
 	}
 	c.own.Log.SetCompactedBelow(max(*c.HoleFrom, 1)) // 0 would say that the topic was never compacted
-	c.own.Log.SetDenseFrom(c.p.ExtentOf(c.own).DenseFrom())
+	c.p.JudgeExtents(c.own)
+	c.own.Log.SetDenseFrom(c.own.Extent().DenseFrom())
 }
 
 // holeAboveCleaner returns where the first hole begins among the gaps that the cleaner has not reached, or nil.

@@ -48,7 +48,8 @@ func outlineOf(p *model.Partition, s *restorecall.Partition, own *model.Copy, sh
 	if own == nil {
 		own = &model.Copy{Log: &replica.Log{Source: log.Source}}
 	}
-	outline.Override = predict.Clip(own, sharedEnd).Override
+	outline.Override = predict.Clip(p, own, sharedEnd).Override
+	p.JudgeExtents(outline)
 	return outline
 }
 

@@ -18,7 +18,7 @@ import (
 // is a hole only if neither the age of those records nor the size of the replica explains it.
 func (c *comparison) compareStart() {
 	leader := c.State.Log
-	first := c.p.ExtentOf(c.own).Local
+	first := c.own.Extent().Local
 	r := leader.Retention
 	isOldest := func(f finding.Finding) bool { return f.Code == finding.OldestSegmentRemoved }
 	isSuspicion := func(f finding.Finding) bool { return isOldest(f) && f.Severity == finding.Note }
@@ -46,7 +46,7 @@ func (c *comparison) compareStart() {
 // isDeletedByKafka reports whether leader-epoch-checkpoint begins with the first segment. Kafka shortens that file with the
 // log, and by the retention of that time.
 func (c *comparison) isDeletedByKafka(first int64) bool {
-	listed := c.p.ExtentOf(c.own).Listed
+	listed := c.own.Extent().Listed
 	return listed.IsPossible() && listed.Offset >= first
 }
 
@@ -83,7 +83,7 @@ func (c *comparison) compareRemoteEpochs() {
 
 // compareLine reports a stopped replica whose log start lies inside a segment, and above that of the leader.
 func (c *comparison) compareLine() {
-	x := c.p.ExtentOf(c.own)
+	x := c.own.Extent()
 	hidden := replica.Span{From: max(c.State.Log.Start, x.Local), To: x.Line.Offset}
 	isOwnChoice := c.own.Broker.In(c.opt.Freed) || clusterstate.IsRepartition(c.p.Topic)
 	isComparable := c.opt.Files && c.Outcome == model.AskedFollows && x.Line.IsProved()

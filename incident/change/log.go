@@ -44,7 +44,7 @@ func (j *judge) addSetbacks(before, after *model.Copy) {
 	}
 	start := j.p.StartOf(after)
 	if after.Hot() { // a running broker writes its log starts only once a minute
-		start = max(start, j.p.ExtentOf(after).DeletedBelow())
+		start = max(start, after.Extent().DeletedBelow())
 	}
 	if oldStart := j.p.StartOf(before); start < oldStart && !after.Log.Empty() {
 		j.add(after, model.Change{Kind: model.ChangeLogStartBack, From: start, To: oldStart})

@@ -152,7 +152,7 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 // another replica was given with its older segments. Whoever copies only the newest segments does so on every broker.
 func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	dir := c.Log.Partition
-	isExplained := dir.IsLoose() || isDeletingOldest(c) || p.ExtentOf(c).HasRemotePart()
+	isExplained := dir.IsLoose() || isDeletingOldest(c) || c.Extent().HasRemotePart()
 	if isExplained || model.MayBeDeleting(p, c) {
 		return
 	}
@@ -164,7 +164,7 @@ func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		return
 	}
 	for _, other := range p.ReadableLive() {
-		x := p.ExtentOf(other)
+		x := other.Extent()
 		isComplete := len(other.Log.Segments) > 1 && x.Listed.IsPossible() && x.Listed.Offset >= x.Local
 		if isComplete && p.LatestLogStart(other) < f.At.To {
 			f.Severity = finding.Warning

@@ -64,10 +64,10 @@ func DoubtOldest(opt *model.Options, p *model.Partition) {
 		f, found := lists.Find(p.Findings, func(f finding.Finding) bool {
 			return f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note && f.At.Broker == c.Broker.Name
 		})
-		if !found || c.Broker.In(opt.Freed) || !p.ExtentOf(c).IsListedCurrent || isDeletingOldest(c) {
+		if !found || c.Broker.In(opt.Freed) || !c.Extent().IsListedCurrent || isDeletingOldest(c) {
 			continue
 		}
-		hasDeleted := func(other *model.Copy) bool { return p.ExtentOf(other).Listed.Offset >= f.At.To }
+		hasDeleted := func(other *model.Copy) bool { return other.Extent().Listed.Offset >= f.At.To }
 		if !slices.ContainsFunc(p.ReadableLive(), hasDeleted) {
 			p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: c.Broker, From: f.At.From, To: f.At.To, Uncopied: true, IsOldest: true,
 				Why: "its oldest segments were not copied, or were removed by hand"})

@@ -32,7 +32,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		s.SegmentBytes = p.SegmentBytes()
 		s.HasHole = p.HoleOf(c) != nil
 		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(p, o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
-		s.Extent = p.ExtentOf(c)
+		s.Extent = c.Extent()
 		if s.Extent.HasRemotePart() {
 			s.RemoteOffsets = s.Extent.Local - s.Extent.Remote.Offset
 		}
@@ -78,7 +78,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 
 // isComplete reports whether a copy's segments reach back to its first leader epoch.
 func isComplete(p *model.Partition, c *model.Copy) bool {
-	first := p.ExtentOf(c).Listed
+	first := c.Extent().Listed
 	return first.IsPossible() && first.Offset >= c.Log.LogStartOffset
 }
 
@@ -98,7 +98,7 @@ func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]e
 		if c.Log.Partition.EpochsFile == nil || c.Log.Partition.Epochs == nil || c.Log.Partition.Epochs.Malformed != nil {
 			continue
 		}
-		for _, d := range epoch.Compare(epoch.Comparison{File: c.Log.Checkpoint, Loaded: c.Log.Loaded, LogStart: c.Log.LogStartOffset, LogEnd: p.ExtentOf(c).ResumesAt(), FirstBatch: -1, FirstBatchLast: -1, Live: true}) {
+		for _, d := range epoch.Compare(epoch.Comparison{File: c.Log.Checkpoint, Loaded: c.Log.Loaded, LogStart: c.Log.LogStartOffset, LogEnd: c.Extent().ResumesAt(), FirstBatch: -1, FirstBatchLast: -1, Live: true}) {
 			if d.Kind == epoch.NotMonotonic || d.Kind == epoch.BeyondEnd || d.Kind == epoch.AtEnd {
 				lists.AppendAt(out, c, d)
 			}

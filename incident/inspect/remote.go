@@ -136,8 +136,8 @@ func CheckRemoteLineage(inc *model.Inputs, p *model.Partition) {
 		return
 	}
 	if !p.Remote.Listed {
-		if c, found := lists.Find(judges, func(c *model.Copy) bool { return p.ExtentOf(c).Remote.IsProved() }); found {
-			p.Findings = append(p.Findings, check.RemoteNotChecked(subjectOf(p, ""), c.Dir, p.ExtentOf(c).Remote.Why)...)
+		if c, found := lists.Find(judges, func(c *model.Copy) bool { return c.Extent().Remote.IsProved() }); found {
+			p.Findings = append(p.Findings, check.RemoteNotChecked(subjectOf(p, ""), c.Dir, c.Extent().Remote.Why)...)
 		}
 		return
 	}
@@ -163,20 +163,21 @@ func CheckRemoteLineage(inc *model.Inputs, p *model.Partition) {
 	p.Findings = append(p.Findings, best...)
 }
 
-// ListRemote sets Partition.Remote from the user's list, else from __remote_log_metadata.
-func ListRemote(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition) {
+// ListRemote sets Partition.Remote from the user's list, else from __remote_log_metadata, if the partition needs it.
+func ListRemote(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition) (isSet bool) {
 	if given, ok := inc.Options.RemoteSegments[p.Name]; ok {
 		p.Remote = model.RemoteList{Held: given, Listed: true}
-		return
+		return true
 	}
 	if _, isInternal := internaltopic.TopicOf(p.Topic); isInternal || inc.Options.FilesOnly {
-		return
+		return false
 	}
 	isTiered := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return p.TierOf(c) != nil })
 	isChecked := inc.Options.Files && (p.Tiered() || !source.Skips(internaltopic.RemoteLogMetadata, p))
 	if isTiered || isChecked {
 		p.Remote = source.RemoteSegments(ctx).ListOf(p)
 	}
+	return isTiered || isChecked
 }
 
 // askForRemoteEpochs marks the faults of leader-epoch-checkpoint that no repair of a copy can correct with these inputs.

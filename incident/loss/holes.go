@@ -37,7 +37,7 @@ func goneWithSegments(p *model.Partition, leader *model.Copy) (out []model.Loss,
 	if len(holes) == 0 {
 		return nil, nil
 	}
-	if p.ExtentOf(leader).Remote.IsPossible() && !p.Remote.Searched && !p.Remote.Listed { // any segment may have been uploaded
+	if leader.Extent().Remote.IsPossible() && !p.Remote.Searched && !p.Remote.Listed { // any segment may have been uploaded
 		return nil, nil
 	}
 	for _, m := range holes {

@@ -247,7 +247,7 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 			out = append(out, t)
 		}
 	}
-	from := max(s.end, p.ExtentOf(leader).Recorded)
+	from := max(s.end, leader.Extent().Recorded)
 	gone := spans.Gaps(s.inCopies(p, reused, held, s.latestFrom), from, s.watermark)
 	add(gone, proof)
 	if s.possiblyFrom != nil && isSettled {
@@ -277,7 +277,7 @@ func (s *shortLog) inCopies(p *model.Partition, reused int64, held []model.Loss,
 		copies = append(copies, outline)
 	}
 	for _, c := range copies {
-		from := p.ExtentOf(c).Recorded
+		from := c.Extent().Recorded
 		if s.lastEpoch >= 0 {
 			from = max(from, model.StartOrLogEnd(c, s.lastEpoch))
 		}

@@ -24,7 +24,7 @@ func startOnBroker(p *model.Partition, c *model.Copy) int64 {
 	if start := p.StartOf(c); isDeleting || p.Tiered() || start < c.Log.LogStartOffset {
 		return start
 	}
-	return p.ExtentOf(c).Recorded
+	return c.Extent().Recorded
 }
 
 // unseenOf returns the offsets after a replica's fork from the leader that no copy of that history was compared at.
@@ -33,7 +33,7 @@ func (a *account) unseenOf(holder *model.Copy) []replica.Span {
 	leader := a.leader
 	comparedFrom := p.StartOf(leader)
 	to := min(max(holder.Log.LogStartOffset, comparedFrom), holder.Log.LogEndOffset)
-	if holder == leader || to <= p.ExtentOf(leader).Recorded {
+	if holder == leader || to <= leader.Extent().Recorded {
 		return nil
 	}
 	fork := p.ForkOf(leader, holder)
@@ -47,7 +47,7 @@ func (a *account) unseenOf(holder *model.Copy) []replica.Span {
 			seen = append(seen, replica.Span{From: from, To: c.Log.LogEndOffset})
 		}
 	}
-	return spans.Gaps(spans.Merge(seen), max(fork.Offset, p.ExtentOf(leader).Recorded), to)
+	return spans.Gaps(spans.Merge(seen), max(fork.Offset, leader.Extent().Recorded), to)
 }
 
 func (a *account) hasLossOf(c *model.Copy) bool {

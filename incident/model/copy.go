@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/check"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 	"kafsck/replica/block"
@@ -96,7 +97,20 @@ type Copy struct {
 	// IsOutline is set for Ruling.Outline, which is Clipped too. Its Log has the leader's start, end and epochs, and its Content the
 	// batches that the replica among the inputs shares with the leader.
 	IsOutline bool
+
+	extent extent.Extent
 }
+
+// Extent says where the log starts, and what Kafka has removed from it. It is zero for a copy that could not be read.
+func (c *Copy) Extent() extent.Extent {
+	if !c.Readable() {
+		return extent.Extent{}
+	}
+	return c.extent
+}
+
+// SetExtent stores the answer of the rules on log starts.
+func (c *Copy) SetExtent(x extent.Extent) { c.extent = x }
 
 // Extent counts how much of a log was read.
 type Extent struct {

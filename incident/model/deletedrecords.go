@@ -14,7 +14,7 @@ import (
 // DeletedIn returns the offset below which the records of a copy are proved to be deleted, or 0. They are no loss, and
 // nothing may send them again. A copy that no broker serves has no checkpoints, so those of the replicas count for it.
 func (p *Partition) DeletedIn(c *Copy) int64 {
-	below := max(p.ExtentOf(c).ProvedDeletion(), p.deletedBeforeKept(c))
+	below := max(c.Extent().ProvedDeletion(), p.deletedBeforeKept(c))
 	if c.State.Served() {
 		return below
 	}
@@ -23,7 +23,7 @@ func (p *Partition) DeletedIn(c *Copy) int64 {
 		if !ok || first.StartOffset <= max(below, localStart(c)) {
 			continue
 		}
-		to := min(first.StartOffset, p.ExtentOf(other).ProvedDeletion(), c.Log.LogEndOffset)
+		to := min(first.StartOffset, other.Extent().ProvedDeletion(), c.Log.LogEndOffset)
 		own := c.Log.Epochs().At(to - 1)
 		isSameHistory := own == first.Epoch || own == other.Log.Epochs().At(to-1)
 		if own >= 0 && isSameHistory {

@@ -144,7 +144,7 @@ func (p *Partition) Epochs() *Epochs {
 
 func (p *Partition) epochsOf(c *Copy) (CopyEpochs, error) {
 	l := c.Log
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	out := CopyEpochs{Copy: c, Written: l.Checkpoint, Loaded: l.Loaded, Rebuilt: l.Lineage.Rebuild().TruncateFromEnd(l.LogEndOffset).TruncateFromStart(l.LogStartOffset)}
 	in := epoch.Comparison{
 		Batches: l.Lineage, HasLegacy: l.HasLegacy, File: l.Checkpoint, FileAbsent: l.Partition.EpochsFile == nil, Loaded: l.Loaded,

@@ -9,9 +9,15 @@ import (
 	"kafsck/logdir/extent"
 )
 
-// ExtentOf says what Kafka has removed from a copy. It reads no file. The answer is final once the remote segments are
-// listed, and is zero for a copy that could not be read.
-func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
+// JudgeExtents sets the Extent of some copies of a partition. It is repeated only for new evidence: the list of the remote
+// segments, or a hole that the running leader shows.
+func (p *Partition) JudgeExtents(copies ...*Copy) {
+	for _, c := range copies {
+		c.SetExtent(p.judgeExtent(c))
+	}
+}
+
+func (p *Partition) judgeExtent(c *Copy) (x extent.Extent) {
 	if !c.Readable() {
 		return x
 	}
@@ -56,14 +62,14 @@ func (p *Partition) ExtentOf(c *Copy) (x extent.Extent) {
 
 // LatestLogStart returns the local log start that a copy's broker may have had in memory.
 func (p *Partition) LatestLogStart(c *Copy) int64 {
-	return max(c.Log.LogStartOffset, p.ExtentOf(c).DeletedBelow())
+	return max(c.Log.LogStartOffset, c.Extent().DeletedBelow())
 }
 
 // DeletedOnBoth returns the offset below which two copies need not agree, because both show a deletion that their log starts
 // lack. A follower may have begun again after the deleted records. It is 0 if lost epoch files would look the same.
 func (p *Partition) DeletedOnBoth(a, b *Copy) int64 {
-	x := p.ExtentOf(a)
-	y := p.ExtentOf(b)
+	x := a.Extent()
+	y := b.Extent()
 	hasHappened := func(x extent.Extent) bool {
 		return x.Latest.IsProved() || (x.Latest.IsPossible() && x.Effect == extent.Readable)
 	}

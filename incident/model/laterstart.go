@@ -19,7 +19,7 @@ import (
 // LaterStartOf returns the offsets that a replica hides or lacks although a holder serves them, unless the files agree that
 // Kafka has removed them. isPersistent also compares a running follower with its leader, which takes file times.
 func (p *Partition) LaterStartOf(c *Copy, isPersistent bool) (offsets replica.Span, holder *Copy) {
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	start, isShown := deletedStart(c, x)
 	if !isShown || p.isRepartition() || p.Assumed { // Kafka Streams deletes all the time, and repeats its deletions
 		return offsets, nil
@@ -61,12 +61,12 @@ func deletedStart(c *Copy, x extent.Extent) (start int64, isShown bool) {
 // latestStartOf returns the highest offset at which some file of a copy lets it begin.
 func (p *Partition) latestStartOf(c *Copy) int64 {
 	first, _ := firstEntry(c)
-	return max(p.ExtentOf(c).Loaded, first.StartOffset)
+	return max(c.Extent().Loaded, first.StartOffset)
 }
 
 // servesBelow reports whether a replica has all that a copy has, and the records before its start.
 func (p *Partition) servesBelow(holder, c *Copy, start int64) bool {
-	x := p.ExtentOf(holder)
+	x := holder.Extent()
 	hasRecords := x.HasRemotePart() || (len(holder.Log.Lineage) > 0 && holder.Log.Lineage[0].From < start)
 	forgetsDeletion := x.IsLineLost && x.Latest.IsPossible() // that has a finding and a repair of its own
 	isSound := !forgetsDeletion && !x.IsLineWrong() && !holder.Log.Partition.IsLoose()

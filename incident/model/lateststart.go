@@ -109,7 +109,7 @@ func (p *Partition) deletionBeforeFetch(c *Copy, x *extent.Extent) extent.Claim 
 		if !ok || first.StartOffset != x.Local || !isLineLagging(c) {
 			continue
 		}
-		if theirs := p.ExtentOf(other); theirs.Latest.IsPossible() || theirs.Line.Offset == x.Local {
+		if theirs := p.judgeExtent(other); theirs.Latest.IsPossible() || theirs.Line.Offset == x.Local {
 			return extent.Claim{Offset: x.Local, Strength: extent.Possible, Why: "the log of " + other.Broker.Label() + " starts there"}
 		}
 	}

@@ -20,7 +20,7 @@ func TestWhenALogStartIsLost(t *testing.T) {
 		{"A clean stop has left this log without a recovery point", replica + " ; clean ; topic u-0 ; segment 0 ; recovery 0", true},
 		{"After a kill, that line may only be due", replica + " ; topic u-0 ; segment 0 ; recovery 0", false},
 		{"A log with a recovery point starts at its first segment", replica + " ; recovery 9 ; clean", false},
-	}.Check(t, incident.Options{}, func(p *model.Partition) bool { return p.ExtentOf(p.Copies[0]).IsLineLost })
+	}.Check(t, incident.Options{}, func(p *model.Partition) bool { return p.Copies[0].Extent().IsLineLost })
 }
 
 func TestWhenAWellFormedFileLacksALogStart(t *testing.T) {
@@ -41,7 +41,7 @@ func TestWhenAWellFormedFileLacksALogStart(t *testing.T) {
 		{"A crash has undone the deletion", "create 1\nfence 1 ; leader none isr=1\nstart 1 ; leader 1 isr=1" + stopped +
 			"replica 1 e0:0..8 e2:8..9 ; hw 9 ; recovery 9 ; clean ; --stopped ; epochs 0:4 2:8" + noLine, extent.Refuted},
 	}.Check(t, incident.Options{}, func(p *model.Partition) extent.Strength {
-		if x := p.ExtentOf(p.Copies[0]); x.IsLineLost {
+		if x := p.Copies[0].Extent(); x.IsLineLost {
 			return x.Latest.Strength
 		}
 		return extent.Refuted

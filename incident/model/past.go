@@ -52,7 +52,7 @@ func (p *Partition) fileMarks(c *Copy) (marks []extent.Mark) {
 	if len(later) == 0 || slices.ContainsFunc(later, hasRenamedLog) {
 		return nil
 	}
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	deleted := x.ResumesAt()
 	if x.Latest.IsPossible() {
 		deleted = max(deleted, x.Latest.Offset)
@@ -121,7 +121,7 @@ func (p *Partition) removedSegments(c *Copy) *extent.Missing {
 	if len(indexes) == 0 {
 		return nil
 	}
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	if x.HasRemotePart() {
 		uploaded := p.UploadedEnd(c) // the list of remote segments may be older than the copy, so only the indexes prove a removal
 		if uploaded == 0 || uploaded >= first || c.Hot() {
@@ -162,7 +162,7 @@ func (p *Partition) emptiedSegments(c *Copy) (list []extent.Missing) {
 	if l.Partition.OmittedSegments() > 0 || !hasSign {
 		return nil
 	}
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	for i, s := range closed {
 		m := extent.Missing{From: max(s.BaseOffset, keptFrom(x)), To: l.Segments[i+1].BaseOffset, Proofs: append([]*logdir.File{s.Log}, indexesOf(s)...)}
 		m.MayBeSparse = x.CleanerExplains(m.From + 1)

@@ -124,7 +124,7 @@ func (p *Partition) sharesHistory(c, other *Copy) bool {
 func (p *Partition) lackingEpochs(c *Copy, r *RemoteEpochs) replica.Span {
 	file := fileEpochs(c)
 	start := r.Start
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	if x.Latest.IsPossible() {
 		start = x.Latest.Offset
 	}

@@ -12,7 +12,7 @@ func (p *Partition) Served() visibility.Served {
 		deciding = []*Copy{leader}
 	}
 	for _, c := range deciding {
-		x := p.ExtentOf(c)
+		x := c.Extent()
 		s.HiddenBelow = max(s.HiddenBelow, x.HiddenBelow())
 		s.InDoubtBelow = max(s.InDoubtBelow, x.InDoubtBelow())
 	}

@@ -26,7 +26,7 @@ func SpansFrom(c *Copy, segment int, position int64) (out []replica.Span, err er
 func IsLeftByTruncation(p *Partition, c *Copy, offset int64, e int32) bool {
 	return c.State == replica.Deleted && slices.ContainsFunc(p.ReadableLive(), func(own *Copy) bool {
 		isReplaced := own.Log.LogEndOffset <= offset || own.EpochAt(offset) > e
-		return own.Broker == c.Broker && p.ExtentOf(own).Recorded < offset && isReplaced
+		return own.Broker == c.Broker && own.Extent().Recorded < offset && isReplaced
 	})
 }
 

@@ -41,7 +41,7 @@ func (p *Partition) TierOf(c *Copy) *Tier {
 	if !c.Readable() || localStart(c) == 0 {
 		return nil
 	}
-	remote := p.remotePart(c)
+	remote := c.Extent().Remote
 	if !remote.IsPossible() {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 // UndoneDeletion returns the first offsets of a log, if a crash has undone their deletion. Only its leader-epoch-checkpoint
 // stays cut. Kafka serves those records again, but no remote one whose epoch it does not know.
 func UndoneDeletion(p *Partition, c *Copy) (offsets replica.Span, found bool) {
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	first, hasEntry := firstEntry(c)
 	if !hasEntry || !p.mayHaveUndone(c, x, first.StartOffset) {
 		return offsets, false
@@ -43,7 +43,7 @@ func (p *Partition) mayHaveUndone(c *Copy, x extent.Extent, entry int64) bool {
 		if other == c || !mayLead {
 			return false
 		}
-		theirs := p.ExtentOf(other)
+		theirs := other.Extent()
 		hasOtherRecords := other.Log.DivergesFrom(c.Log) && other.Log.SharedEnd(c.Log) < entry
 		return hasOtherRecords || max(theirs.Loaded, theirs.HiddenBelow()) >= entry
 	})

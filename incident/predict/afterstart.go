@@ -143,7 +143,7 @@ func belowWatermark(inc *model.Inputs, p *model.Partition, me *model.Copy, ps *m
 
 // intactOver reports whether a copy has no damage in a range of offsets, and no gap unless the topic is compacted.
 func intactOver(p *model.Partition, c *model.Copy, s replica.Span) (bool, error) {
-	extent := p.ExtentOf(c)
+	extent := c.Extent()
 	next := s.From
 	for b, err := range c.Blocks(s.From, s.To) {
 		switch {

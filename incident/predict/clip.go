@@ -19,7 +19,7 @@ type clipped struct {
 
 // Clip returns a copy of c that ends at end. Finder.Under then finds the truncated records as losses, with c as one of
 // their holders. The copy's Log has only offsets and epochs, so batches must be read through Content.
-func Clip(c *model.Copy, end int64) *model.Copy {
+func Clip(p *model.Partition, c *model.Copy, end int64) *model.Copy {
 	l := c.Log
 	short := &replica.Log{Source: l.Source, LogStartOffset: min(l.LogStartOffset, end), LogStartSource: l.LogStartSource, LogEndOffset: end,
 		HighWatermark: l.HighWatermark, HighWatermarkFile: l.HighWatermarkFile, RecoveryPoint: l.RecoveryPoint,
@@ -29,7 +29,9 @@ func Clip(c *model.Copy, end int64) *model.Copy {
 	}
 	content := &clipped{c.Content(), end}
 	short.Lineage = content.Lineage()
-	return &model.Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, Disk: c.Disk, Clipped: true, Override: content}
+	rest := &model.Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, Disk: c.Disk, Clipped: true, Override: content}
+	p.JudgeExtents(rest)
+	return rest
 }
 
 // Bounds implements diff.Content.

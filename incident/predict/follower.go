@@ -109,7 +109,7 @@ func (w *leaderPrediction) measure(leader *model.Copy, end int64, f *model.Follo
 		}
 		left := leader // the leader's log as its start leaves it
 		if end < leader.Log.LogEndOffset {
-			left = Clip(leader, end)
+			left = Clip(w.Partition, leader, end)
 		}
 		again, err := diff.Held(f.Copy.Content(), left.Content(), []replica.Span{gone})
 		if err != nil {

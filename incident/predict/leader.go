@@ -250,7 +250,7 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 // reuses the partition's losses if c is the leader, and those of the candidates if there is no leader.
 func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Loss, later int64, err error) {
 	if end < c.Log.LogEndOffset {
-		losses, _, err = w.losses.Under(Clip(c, end))
+		losses, _, err = w.losses.Under(Clip(w.Partition, c, end))
 		loss.Sort(losses)
 		return losses, 0, err
 	}

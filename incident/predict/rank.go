@@ -12,7 +12,7 @@ import (
 // the first. Among equal ones it prefers the current leader, because that needs no election. Then come the longer log,
 // the later deletion of records, the order of the assignment and the lower id.
 func rankCandidates(p *model.Partition, l *model.Leadership) {
-	deleted := func(c *model.Candidacy) int64 { return p.ExtentOf(c.Copy).ProvedDeletion() }
+	deleted := func(c *model.Candidacy) int64 { return c.Copy.Extent().ProvedDeletion() }
 	slices.SortStableFunc(l.Candidates, func(a, b model.Candidacy) int {
 		return cmp.Or(compareCandidates(&a, &b), cmp.Compare(model.BoolToInt(b.Leads), model.BoolToInt(a.Leads)), cmp.Compare(b.State.LogEnd, a.State.LogEnd),
 			cmp.Compare(deleted(&b), deleted(&a)), cmp.Compare(assignmentIndex(l, &a), assignmentIndex(l, &b)), cmp.Compare(a.Copy.Broker.ID, b.Copy.Broker.ID))

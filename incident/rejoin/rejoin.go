@@ -62,7 +62,7 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 		x.UnreadISR = model.UnreadISR(p)
 	}
 	// Without that file, nothing shows whether it was Kafka that deleted the oldest segments.
-	lacksProofOfStart := dir.EpochsFile == nil && p.ExtentOf(c).Local > 0 && !p.ExtentOf(c).HasRemotePart()
+	lacksProofOfStart := dir.EpochsFile == nil && c.Extent().Local > 0 && !c.Extent().HasRemotePart()
 	x.MayLackOldest = x.Standing != model.OnlyReplica && (x.MayLackOldest || lacksProofOfStart)
 	if x.Standing == model.HasInSyncPeer && p.Compacted() && !c.Log.Empty() {
 		x.KeepsTombstonesMs = new(p.Config().OnBroker(c.Broker.ID).Get(clusterstate.DeleteRetentionMs).Int())

@@ -11,7 +11,7 @@ import (
 // RecoverLogStart returns the log start of a copy whose log-start-offset-checkpoint is malformed, empty or missing, if
 // other files prove it. A value that is too low serves deleted records again, and one that is too high deletes valid ones.
 func RecoverLogStart(p *model.Partition, c *model.Copy) (offset int64, known bool) {
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	isProved := x.Latest.IsProved() && !x.HasRemotePart() // a wrong value would delete all remote segments
 	return x.Latest.Offset, x.IsLineLost && isProved
 }
@@ -26,7 +26,7 @@ type NewLogStart struct {
 // ChooseLogStart returns the highest start that is proved for such a log. entry is what a malformed file still has for
 // it, or -1, and end is the log end after the repair.
 func ChooseLogStart(p *model.Partition, c *model.Copy, entry, end int64) NewLogStart {
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	deleted := int64(-1) // no record below it was readable, as far as any file suggests
 	if x.Latest.IsPossible() {
 		deleted = x.Latest.Offset
@@ -82,7 +82,7 @@ func ChooseLogStart(p *model.Partition, c *model.Copy, entry, end int64) NewLogS
 // showsLogStart reports whether a deletion would have left a trace in the copy's epoch file, or in another replica.
 func showsLogStart(p *model.Partition, c *model.Copy) bool {
 	return slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool {
-		x := p.ExtentOf(o)
+		x := o.Extent()
 		return x.Listed.IsPossible() || (o != c && !x.IsLineLost)
 	})
 }

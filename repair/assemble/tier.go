@@ -16,7 +16,7 @@ func RemoteStart(p *model.Partition, c *model.Copy) (start int64, hasRemotePart 
 	if len(c.Log.Segments) == 0 {
 		return 0, false
 	}
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	localStart := x.Local
 	isListed := len(p.Remote.Held) > 0
 	if !x.Remote.IsPossible() { // the metadata may be from before the topic became tiered

@@ -67,7 +67,7 @@ func newFacts(read *logread.Reader, p *model.Partition, c *model.Copy, useFile b
 	if len(l.Segments) > 0 {
 		f.start = l.Segments[0].BaseOffset
 	}
-	x := p.ExtentOf(c)
+	x := c.Extent()
 	if v, ok := LogStart(l.Partition); ok {
 		f.applyLogStart(v, x.Line.IsProved())
 	}

@@ -180,6 +180,6 @@ func (s *editor) oldestRemoved() int64 {
 		return max(removed.From, s.leaderStart())
 	}
 	f, _ := lists.Find(s.Partition.Findings, func(f finding.Finding) bool { return f.Code == finding.OldestSegmentRemoved })
-	x := s.Partition.ExtentOf(s.Copy)
+	x := s.Copy.Extent()
 	return slices.Max([]int64{f.At.From, x.Line.Offset, s.leaderStart()})
 }

@@ -56,6 +56,7 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 		b.leaveDamage(p.Findings)
 		if !p.Remote.Listed { // outdated metadata may have made the list seem needless
 			p.Remote = b.inc.RemoteSegments(b.Ctx).ListOf(p)
+			p.JudgeExtents(p.Copies...)
 		}
 		d := b.examine(p, setAside)
 		if d == nil {

@@ -119,7 +119,7 @@ func (d directory) remoteRows() (rows []segmentRow) {
 		}
 	}
 	lists.SortStableBy(rows, func(r segmentRow) int64 { return r.remote.From })
-	if len(rows) > 0 || !d.p.ExtentOf(d.c).Remote.IsProved() {
+	if len(rows) > 0 || !d.c.Extent().Remote.IsProved() {
 		return rows
 	}
 	all := &check.RemoteSegment{From: part.From, To: part.To}

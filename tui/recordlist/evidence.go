@@ -62,7 +62,7 @@ func evidenceOf(log *source, p *model.Partition) *logmap.Evidence {
 func addJudgements(e *logmap.Evidence, p *model.Partition, c *model.Copy) {
 	e.Findings = state.FindingsOf(p, c)
 	e.IsJudged = c.State == replica.Live && !c.Extra
-	e.Remote = logmap.RemotePart{Span: p.RemotePartOf(c).Span, IsProved: p.ExtentOf(c).Remote.IsProved()}
+	e.Remote = logmap.RemotePart{Span: p.RemotePartOf(c).Span, IsProved: c.Extent().Remote.IsProved()}
 	e.Truncations = state.Truncations(p, c)
 	e.IsEarlier = c.IsEarlier
 }

@@ -83,7 +83,7 @@ type Copy struct {
 
 // Copy prepares the answers for a readable copy.
 func (s *Subject) Copy(c *model.Copy) *Copy {
-	x := &Copy{Subject: s, Log: c.Log, own: c, extent: s.ExtentOf(c), deletions: s.Deletions(), cleanedTo: -1}
+	x := &Copy{Subject: s, Log: c.Log, own: c, extent: c.Extent(), deletions: s.Deletions(), cleanedTo: -1}
 	x.losses = lists.Filter(s.AllLosses(), func(l model.Loss) bool { return verdict.LossClass(s.Partition, &l) >= verdict.MaybeLost })
 	x.awaitingStart = lists.Filter(s.AllLosses(), func(l model.Loss) bool { return c == s.Ruling.LeaderCopy && s.Pending(&l) })
 	x.LogStart = x.findLogStart()

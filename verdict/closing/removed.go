@@ -36,7 +36,7 @@ func (a *account) findRemoved() {
 	}
 	for _, c := range a.old.ReadableLive() {
 		// The new log has taken over the start of a replica whose oldest segments were removed by hand.
-		if s := a.old.UnexcusedOf(c); s.From < s.To && s.To == l.LogStartOffset && a.old.ExtentOf(c).Recorded < a.old.ExtentOf(c).Local {
+		if s := a.old.UnexcusedOf(c); s.From < s.To && s.To == l.LogStartOffset && c.Extent().Recorded < c.Extent().Local {
 			a.expiredBelow = min(a.expiredBelow, s.From)
 			a.removed = spans.Merge(append(a.removed, s))
 		}

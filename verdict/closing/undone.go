@@ -24,10 +24,10 @@ func (a *account) findUndone() {
 		return
 	}
 	a.addUncleanLeaders()
-	now := a.now.ExtentOf(a.leader)
+	now := a.leader.Extent()
 	found := UndoneDeletion{Topic: a.now.Topic, Partition: a.now.Number, Broker: a.leader.Broker.ID, From: max(now.Loaded, now.HiddenBelow())}
 	for _, c := range a.old.ReadableLive() {
-		x := a.old.ExtentOf(c)
+		x := c.Extent()
 		if x.ListsBelowLine() { // the step destroys records, so both files must show the deletion
 			continue
 		}
@@ -88,5 +88,5 @@ func (a *account) mayBeByRetention(offset int64) bool {
 	if state == nil || len(live) < len(state.Replicas) {
 		return true
 	}
-	return slices.ContainsFunc(live, func(c *model.Copy) bool { return a.old.ExtentOf(c).Local >= offset })
+	return slices.ContainsFunc(live, func(c *model.Copy) bool { return c.Extent().Local >= offset })
 }

@@ -43,7 +43,7 @@ func belowSegments(p *model.Partition, c *model.Copy) Holding {
 			}
 		}
 	case len(l.CredibleLoaded()) > 0: // the older segments may not have been copied
-		start = min(start, p.ExtentOf(c).Recorded)
+		start = min(start, c.Extent().Recorded)
 		for _, r := range model.RangesOf(l.CredibleLoaded(), replica.Span{From: start, To: remote.To}) {
 			h.Add(r.Epoch, r.From, r.To)
 		}
