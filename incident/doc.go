@@ -14,6 +14,8 @@
 //	model        the types that the stages pass to each other
 //	reader       reads the copies
 //	current      which log directories a broker uses, and which are earlier copies
+//	logstart     where each copy starts, and which deletions its files show
+//	past         which offsets a copy once had
 //	compare      which replica leads, and how the others differ
 //	asked        relates one replica to the leader of the running cluster
 //	finding      what a finding is

@@ -10,6 +10,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/incident/finding"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/incident/scenario"
 	"kafsck/internal/lists"
@@ -138,6 +139,6 @@ func TestAServerLogShowsADeletionThatNoFileHas(t *testing.T) {
 	p := scenario.Partition(t, scenario.Open(t, "create 1,2\n"+request+"\nleader 2\nreplica 1 e0:0..10\nreplica 2 e0:0..5 e1:5..7", incident.Options{Compare: true}))
 	signs := incident.DeletionSignsOf(p)
 	if !signs.ByRequest(7, 0) || signs.ByRequest(8, 0) || signs.ByRequest(6, 1) {
-		t.Errorf("got the deletions %+v, want one below offset 8 of epoch 0", p.PossibleDeletions())
+		t.Errorf("got the deletions %+v, want one below offset 8 of epoch 0", logstart.PossibleDeletions(p))
 	}
 }

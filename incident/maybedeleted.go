@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/incident/logstart"
 	"kafsck/incident/missed"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -13,7 +14,7 @@ import (
 
 // DeletionSigns says which lost records of a partition a client may have deleted, although no file proves that.
 type DeletionSigns struct {
-	deletions []model.PossibleDeletion
+	deletions []logstart.PossibleDeletion
 	// expiredMs is the time before which a tombstone may have expired.
 	expiredMs int64
 	// unsure are the lost offsets whose tombstones a cleaner can have removed before the loss.
@@ -26,7 +27,7 @@ type DeletionSigns struct {
 
 // DeletionSignsOf returns those of a partition. It reads no file.
 func DeletionSignsOf(p *model.Partition) *DeletionSigns {
-	s := &DeletionSigns{deletions: p.PossibleDeletions(), expiredMs: missed.ExpiredBeforeMs(p), cleanedEpoch: -1}
+	s := &DeletionSigns{deletions: logstart.PossibleDeletions(p), expiredMs: missed.ExpiredBeforeMs(p), cleanedEpoch: -1}
 	s.expiredEpoch = epochLedAt(p, s.expiredMs)
 	var outdated []model.CopyRef
 	for c := range p.ReadableCopies {
@@ -67,7 +68,7 @@ func epochLedAt(p *model.Partition, ms int64) int32 {
 
 // ByRequest reports whether a deletion of records may have included a record.
 func (s *DeletionSigns) ByRequest(offset int64, leaderEpoch int32) bool {
-	return slices.ContainsFunc(s.deletions, func(d model.PossibleDeletion) bool { return d.Covers(offset, leaderEpoch) })
+	return slices.ContainsFunc(s.deletions, func(d logstart.PossibleDeletion) bool { return d.Covers(offset, leaderEpoch) })
 }
 
 // ByTombstone reports whether a value may have had a tombstone that the cleaner has since removed.

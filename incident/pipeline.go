@@ -13,6 +13,7 @@ import (
 	"kafsck/incident/crash"
 	"kafsck/incident/inspect"
 	"kafsck/incident/known"
+	"kafsck/incident/logstart"
 	"kafsck/incident/loss"
 	"kafsck/incident/missed"
 	"kafsck/incident/model"
@@ -55,11 +56,11 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 	}
 	compare.Prepare(ctx, in, p)
 	if opt.FilesOnly {
-		p.JudgeExtents(p.Copies...)
+		logstart.Judge(p, p.Copies...)
 		return p, true
 	}
 	ready = succeeded(p, compare.Identify(in, p))
-	p.JudgeExtents(p.Copies...)
+	logstart.Judge(p, p.Copies...)
 	for c := range p.ReadableCopies {
 		c.Log.SetDenseFrom(c.Extent().DenseFrom())
 	}
@@ -79,7 +80,7 @@ func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready boo
 		return
 	}
 	if inspect.ListRemote(ctx, in, source, p) {
-		p.JudgeExtents(p.Copies...)
+		logstart.Judge(p, p.Copies...)
 	}
 	inspect.CheckCopies(ctx, in, p)
 	inc.unserved.Add(p.Unserved)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
@@ -61,7 +62,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	}
 	w.deriveEpochs(edit)
 	cleanFrom := max(firstChanged, w.start)
-	if removed := w.p.PastOf(w.copy).Removed; removed != nil { // the edit may put a segment before the first one
+	if removed := past.Of(w.p, w.copy).Removed; removed != nil { // the edit may put a segment before the first one
 		w.start = removed.From
 	}
 	w.start = max(w.start, kept[0])

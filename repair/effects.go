@@ -3,6 +3,7 @@ package repair
 import (
 	"slices"
 
+	"kafsck/incident/logstart"
 	"kafsck/incident/tails"
 	"kafsck/internal/spans"
 	"kafsck/repair/assemble"
@@ -55,7 +56,7 @@ func (w *dirPlanner) returnsWith(takes []tails.Take) (list []plan.Effect) {
 		start = max(start, w.extent.ProvedDeletion())
 	}
 	var deleted int64
-	for _, d := range w.p.PossibleDeletions() {
+	for _, d := range logstart.PossibleDeletions(w.p) {
 		deleted = max(deleted, d.StartOffset)
 	}
 	var readable []replica.Span

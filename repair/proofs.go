@@ -3,6 +3,7 @@ package repair
 import (
 	"slices"
 
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
@@ -14,7 +15,7 @@ import (
 // noteRemovedProofs states which offsets stay missing although the actions from the index before change a file that shows them.
 // It leaves out those that the actions report as lost themselves.
 func (w *dirPlanner) noteRemovedProofs(before int) {
-	past := w.p.PastOf(w.copy)
+	past := past.Of(w.p, w.copy)
 	missing := past.Holes()
 	atEnd := extent.Missing{From: w.resumesAt()}
 	for _, m := range past.Marks {

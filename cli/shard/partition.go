@@ -8,6 +8,7 @@ import (
 
 	"kafsck/format/kraft"
 	"kafsck/incident/finding"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -130,6 +131,6 @@ func (s *partition) restore(clusters []*model.Cluster, typed map[string]string) 
 	for i, sides := range s.Sides {
 		p.Divergences[i].A, p.Divergences[i].B = p.Copies[sides[0]], p.Copies[sides[1]]
 	}
-	p.JudgeExtents(p.Copies...)
+	logstart.Judge(p, p.Copies...)
 	return p
 }

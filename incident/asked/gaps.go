@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/format/restorecall"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
@@ -32,7 +33,7 @@ func (c *comparison) findHole(ctx context.Context) {
 		return
 	}
 	c.own.Log.SetCompactedBelow(max(*c.HoleFrom, 1)) // 0 would say that the topic was never compacted
-	c.p.JudgeExtents(c.own)
+	logstart.Judge(c.p, c.own)
 	c.own.Log.SetDenseFrom(c.own.Extent().DenseFrom())
 }
 

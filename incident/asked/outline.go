@@ -9,6 +9,7 @@ import (
 	"kafsck/format/restorecall"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
 	"kafsck/internal/lists"
@@ -49,7 +50,7 @@ func outlineOf(p *model.Partition, s *restorecall.Partition, own *model.Copy, sh
 		own = &model.Copy{Log: &replica.Log{Source: log.Source}}
 	}
 	outline.Override = predict.Clip(p, own, sharedEnd).Override
-	p.JudgeExtents(outline)
+	logstart.Judge(p, outline)
 	return outline
 }
 

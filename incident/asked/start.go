@@ -7,6 +7,7 @@ import (
 	"kafsck/broker/clusterstate"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
@@ -93,7 +94,7 @@ func (c *comparison) compareLine() {
 	if !isComparable || isOwnChoice || !hidesRecords {
 		return
 	}
-	c.p.Findings = append(c.p.Findings, model.LaterStartFinding(c.p, c.own, model.NodeRef(c.State.Leader), hidden))
+	c.p.Findings = append(c.p.Findings, logstart.LaterStartFinding(c.p, c.own, model.NodeRef(c.State.Leader), hidden))
 }
 
 // findOnlyInBackup sets OnlyInBackup. Once the leader has restarted, segments that somebody has removed there look like
@@ -133,5 +134,5 @@ func (c *comparison) mayHaveExpired(moved *logdir.PrestartOrigin, to int64) bool
 		nowMs = state.EndTimeMs
 	}
 	bytes := c.own.Log.Bytes
-	return c.p.MayHaveExpired(nowMs-writtenUs/1000, bytes, false)
+	return logstart.MayHaveExpired(c.p, nowMs-writtenUs/1000, bytes, false)
 }

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/incident/loss"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -90,7 +91,7 @@ func whyGone(p *model.Partition, earlier *logdir.Broker, before *model.Copy) mod
 	if isRenamed || isNameTaken {
 		return model.ChangeRemoved
 	}
-	_, checkpoint := model.CheckpointedRange(later.Dirs, p.Topic, p.Number)
+	_, checkpoint := past.CheckpointedRange(later.Dirs, p.Topic, p.Number)
 	if checkpoint != nil || len(later.Dirs) < len(earlier.Dirs) || !later.HasPartitions() {
 		return model.ChangeGone
 	}

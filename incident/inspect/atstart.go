@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/needs"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/replica"
@@ -124,7 +125,7 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 	if c.State != replica.Live {
 		return list
 	}
-	if removed := p.PastOf(c).Removed; removed != nil && !s.Extent.HasRemotePart() {
+	if removed := past.Of(p, c).Removed; removed != nil && !s.Extent.HasRemotePart() {
 		list = slices.DeleteFunc(list, func(old finding.Finding) bool { return old.Code == finding.OldestSegmentRemoved })
 		list = append(list, deletedOldest(p, c, s, removed))
 	}
@@ -153,7 +154,7 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	dir := c.Log.Partition
 	isExplained := dir.IsLoose() || isDeletingOldest(c) || c.Extent().HasRemotePart()
-	if isExplained || model.MayBeDeleting(p, c) {
+	if isExplained || past.MayBeDeleting(p, c) {
 		return
 	}
 	isOnlyCopy := len(p.Live()) == 1 && (model.HasUnreadPeer(p) || model.StandingIn(p, c.Broker) == model.OnlyReplica)

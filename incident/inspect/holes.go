@@ -7,6 +7,7 @@ import (
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/logdir"
@@ -15,7 +16,7 @@ import (
 
 // emptiedSegments reports the closed segments that have lost their end or all their bytes, where no gap between two batches shows that.
 func emptiedSegments(p *model.Partition, c *model.Copy, s check.Subject) (out []finding.Finding) {
-	for _, m := range p.PastOf(c).Emptied {
+	for _, m := range past.Of(p, c).Emptied {
 		isCompared := m.MayBeSparse && len(p.ReadableLive()) > 1 // the comparison of the replicas says which records count
 		if isCompared || !m.HasLog() {
 			continue
@@ -42,7 +43,7 @@ func reportRemovedFromCompacted(p *model.Partition, c *model.Copy, list []findin
 	if i < 0 {
 		return
 	}
-	removed := lists.Without(p.PastOf(c).Emptied, extent.Missing.HasLog)
+	removed := lists.Without(past.Of(p, c).Emptied, extent.Missing.HasLog)
 	if len(removed) == 0 {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/ensemble"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/incident/quorum"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
@@ -144,7 +145,7 @@ func onlyInCheckpoints(inc *model.Inputs, cl *model.Cluster) (out []logdir.PathE
 				if !hasRecoveryPoint || isAccounted[p.Name] || !inc.Selects(p.Topic, p.Number) {
 					continue
 				}
-				if _, file := model.CheckpointedRange([]*logdir.LogDir{d}, p.Topic, p.Number); file != nil {
+				if _, file := past.CheckpointedRange([]*logdir.LogDir{d}, p.Topic, p.Number); file != nil {
 					isAccounted[p.Name] = true
 					names = append(names, p.Name)
 				}

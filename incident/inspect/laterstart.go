@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/finding"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -21,11 +22,11 @@ func CompareStarts(opt *model.Options, p *model.Partition) {
 		if c.Broker.In(opt.Freed) || hasFaultOfStart(p, c) {
 			continue
 		}
-		offsets, holder := p.LaterStartOf(c, opt.Recovering)
+		offsets, holder := logstart.LaterStartOf(p, c, opt.Recovering)
 		if holder == nil {
 			continue
 		}
-		f := model.LaterStartFinding(p, c, holder.Broker, offsets)
+		f := logstart.LaterStartFinding(p, c, holder.Broker, offsets)
 		if f.Unrepairable {
 			c.AtStart = max(c.AtStart, model.KeepsHole)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/internal/words"
 )
@@ -13,7 +14,7 @@ import (
 // undoneDeletion reports the first records of a log that a crash has made readable again, unless a repair of the epoch file is
 // due anyway.
 func undoneDeletion(p *model.Partition, c *model.Copy, s check.Subject, others []finding.Finding) []finding.Finding {
-	offsets, found := model.UndoneDeletion(p, c)
+	offsets, found := logstart.UndoneDeletion(p, c)
 	isRepaired := slices.ContainsFunc(others, func(f finding.Finding) bool { return f.Severity > finding.Note && check.Has(f.Code, check.EpochFile) })
 	if !found || isRepaired {
 		return nil

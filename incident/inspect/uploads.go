@@ -3,6 +3,7 @@ package inspect
 import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
 )
@@ -13,7 +14,7 @@ func reportLostBeforeUpload(p *model.Partition, c *model.Copy, list []finding.Fi
 		if f.Code != finding.IndexOrphan || f.Severity == finding.Loss {
 			continue
 		}
-		lost, isLost := p.LostBeforeUpload(c)
+		lost, isLost := past.LostBeforeUpload(p, c)
 		if !isLost {
 			continue
 		}

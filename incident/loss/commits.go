@@ -9,6 +9,7 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/incident/topics"
 	"kafsck/internal/lists"
 	"kafsck/replica"
@@ -294,7 +295,7 @@ func highestLogEnd(p *model.Partition) int64 {
 func highestOffsetSeen(p *model.Partition) int64 {
 	end := highestLogEnd(p)
 	for c := range p.ReadableCopies {
-		end = max(end, p.PastOf(c).Reached())
+		end = max(end, past.Of(p, c).Reached())
 	}
 	for _, l := range p.ServerLines {
 		end = max(end, l.Offset, l.From, l.End, l.HighWatermark)

@@ -8,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/spans"
 	"kafsck/internal/words"
 	"kafsck/replica"
@@ -76,7 +77,7 @@ func missingOffsets(p *model.Partition, leader, c *model.Copy, start int64) (lis
 			holes = append(holes, replica.Span{From: max(a.From, c.Log.DenseFrom()), To: a.To})
 		}
 	}
-	for _, m := range p.PastOf(c).Emptied {
+	for _, m := range past.Of(p, c).Emptied {
 		holes = append(holes, replica.Span{From: m.From, To: m.To})
 	}
 	for _, s := range spans.Clip(spans.Merge(holes), start, math.MaxInt64) {

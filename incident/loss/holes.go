@@ -7,6 +7,7 @@ import (
 	"kafsck/diff/splice"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/spans"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
@@ -17,7 +18,7 @@ import (
 
 // heldBelowStart returns the records of the leader's removed segments that a holder has.
 func heldBelowStart(p *model.Partition, leader, holder *model.Copy) (gone []diff.Gone, err error) {
-	removed := p.PastOf(leader).Removed
+	removed := past.Of(p, leader).Removed
 	if removed == nil || p.DeletedIn(holder) >= removed.To {
 		return nil, nil
 	}
@@ -33,7 +34,7 @@ func heldBelowStart(p *model.Partition, leader, holder *model.Copy) (gone []diff
 
 // goneWithSegments returns the offsets of the leader's removed and emptied segments that neither a copy nor the remote tier has.
 func goneWithSegments(p *model.Partition, leader *model.Copy) (out []model.Loss, err error) {
-	holes := p.PastOf(leader).Holes()
+	holes := past.Of(p, leader).Holes()
 	if len(holes) == 0 {
 		return nil, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/replica"
@@ -84,7 +85,7 @@ func (j *Finder) tracesOfDisks(d *model.DiskLoss, from int64) []model.Loss {
 			furthest = c
 		}
 	}
-	listed, file := model.CheckpointedRange(model.LogDirsOf(p.Cluster, d.Last.Replicas), p.Topic, p.Number)
+	listed, file := past.CheckpointedRange(model.LogDirsOf(p.Cluster, d.Last.Replicas), p.Topic, p.Number)
 	isListed := d.AllDead && len(p.Live()) == 0 && file != nil
 	if isListed && listed.To >= furthest.Offset {
 		l := trace(max(from, listed.From), listed.To, model.CauseLostDisks, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: file.Path,

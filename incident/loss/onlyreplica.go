@@ -8,6 +8,7 @@ import (
 	"kafsck/format/serverlog"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 )
 
@@ -24,7 +25,7 @@ func isOnlyReplica(p *model.Partition, broker int32) bool {
 func (j *Finder) unflushedEnd(c *model.Copy) []model.Loss {
 	end := c.Log.LogEndOffset
 	sign := j.inc.PowerCutSign(j.p, c)
-	if sign == nil || j.p.PastOf(c).Reached() > end || !isOnlyReplica(j.p, c.Broker.ID) {
+	if sign == nil || past.Of(j.p, c).Reached() > end || !isOnlyReplica(j.p, c.Broker.ID) {
 		return nil
 	}
 	proof := commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: sign.Path, Claim: "the only replica " + sign.What}

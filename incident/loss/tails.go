@@ -8,6 +8,7 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/internal/words"
@@ -21,7 +22,7 @@ import (
 func beyondEnds(p *model.Partition, leader *model.Copy) (out []model.Loss, err error) {
 	byEnd := map[int64][]*model.Copy{}
 	for _, c := range p.ReadableLive() {
-		if c.End != model.EndFinal || c.Log.Partition.IsLoose() || len(p.PastOf(c).Marks) == 0 {
+		if c.End != model.EndFinal || c.Log.Partition.IsLoose() || len(past.Of(p, c).Marks) == 0 {
 			continue
 		}
 		end, err := historyEnd(p, c)
@@ -78,7 +79,7 @@ func damagedBeyondEnd(p *model.Partition, leader *model.Copy) (out []model.Loss,
 func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
 	end := c.Log.LogEndOffset
 	longer := lists.Without(p.Copies, func(o *model.Copy) bool { return !o.Readable() || o.Log.LogEndOffset <= end })
-	holdings, err := splice.Holders(c.Log, replica.Span{From: end, To: p.PastOf(c).Reached()}, model.Logs(longer)...)
+	holdings, err := splice.Holders(c.Log, replica.Span{From: end, To: past.Of(p, c).Reached()}, model.Logs(longer)...)
 	short := shortNow(p, c)
 	for i, h := range holdings {
 		reach := h.Log.LogEndOffset
@@ -137,7 +138,7 @@ func namedBeyond(p *model.Partition, copies []*model.Copy, reached int64) (out [
 		to := from
 		var proofs []commitment.Evidence
 		for _, c := range copies {
-			for _, m := range p.PastOf(c).Marks {
+			for _, m := range past.Of(p, c).Marks {
 				isRepeated := m.Kind == extent.SegmentFile && m.Offset <= to
 				if (m.Kind == extent.HighWatermark) == areCommitted && m.Offset > from && !isRepeated {
 					to = max(to, m.Offset)

@@ -260,3 +260,13 @@ func (cl *Cluster) ListedPartitions() iter.Seq[*logdir.Partition] {
 		}
 	}
 }
+
+// LogDirsOf returns the log directories of some brokers that are among the inputs.
+func LogDirsOf(cl *Cluster, brokers []int32) (dirs []*logdir.LogDir) {
+	for _, b := range cl.Brokers {
+		if b.IDKnown && slices.Contains(brokers, b.ID) {
+			dirs = append(dirs, b.Dirs...)
+		}
+	}
+	return dirs
+}

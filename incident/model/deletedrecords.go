@@ -4,9 +4,10 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/format/kraft"
+	"kafsck/incident/finding"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
+	"kafsck/logdir/extent"
 	"kafsck/replica"
 	"kafsck/replica/transactions"
 )
@@ -18,9 +19,9 @@ func (p *Partition) DeletedIn(c *Copy) int64 {
 	if c.State.Served() {
 		return below
 	}
-	for _, other := range p.witnesses(c) {
-		first, ok := firstEntry(other)
-		if !ok || first.StartOffset <= max(below, localStart(c)) {
+	for _, other := range p.Witnesses(c) {
+		first, ok := FirstEntry(other)
+		if !ok || first.StartOffset <= max(below, LocalStart(c)) {
 			continue
 		}
 		to := min(first.StartOffset, other.Extent().ProvedDeletion(), c.Log.LogEndOffset)
@@ -43,15 +44,10 @@ func (p *Partition) deletedBeforeKept(c *Copy) int64 {
 	if start == nil {
 		return 0
 	}
-	if cutsEpochOf(c, epoch.Entry{Epoch: start.Epoch, StartOffset: start.Offset}) && p.hasLed(c, start.Epoch) {
+	if CutsEpochOf(c, epoch.Entry{Epoch: start.Epoch, StartOffset: start.Offset}) && p.HasLed(c, start.Epoch) {
 		return start.Offset
 	}
 	return min(start.Offset, start.Line)
-}
-
-// hasLed reports whether a copy's broker was the leader in an epoch, and so fetched none of its batches.
-func (p *Partition) hasLed(c *Copy, leaderEpoch int32) bool {
-	return slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == leaderEpoch && c.Broker.Is(x.Leader) })
 }
 
 // IsCleanedBelowStart reports whether a transaction without a marker is only what the cleaner has left below the log start.
@@ -75,7 +71,7 @@ func (p *Partition) NewerBelowStart(log, holder *Copy) (offsets []replica.Span) 
 	if r, found := lists.Find(log.Log.Lineage, func(r epoch.Range) bool { return r.To > local }); found {
 		begins = r.Epoch
 	}
-	if first, found := firstEntry(log); found {
+	if first, found := FirstEntry(log); found {
 		begins = max(begins, first.Epoch, epoch.Load(log.Log.Credible()).EpochFor(local))
 	}
 	if begins < 0 {
@@ -89,4 +85,40 @@ func (p *Partition) NewerBelowStart(log, holder *Copy) (offsets []replica.Span) 
 		offsets = append(offsets, replica.Span{From: r.From, To: r.To})
 	}
 	return spans.Clip(spans.Merge(offsets), holder.Log.LogStartOffset, p.StartOf(log))
+}
+
+// LatestLogStart returns the local log start that a copy's broker may have had in memory.
+func (p *Partition) LatestLogStart(c *Copy) int64 {
+	return max(c.Log.LogStartOffset, c.Extent().DeletedBelow())
+}
+
+// DeletedOnBoth returns the offset below which two copies need not agree, because both show a deletion that their log starts
+// lack. A follower may have begun again after the deleted records. It is 0 if lost epoch files would look the same.
+func (p *Partition) DeletedOnBoth(a, b *Copy) int64 {
+	x := a.Extent()
+	y := b.Extent()
+	hasHappened := func(x extent.Extent) bool {
+		return x.Latest.IsProved() || (x.Latest.IsPossible() && x.Effect == extent.Readable)
+	}
+	if !hasHappened(x) && !hasHappened(y) {
+		return 0
+	}
+	start := func(x extent.Extent) int64 { // a follower's may be above its end
+		if x.Latest.IsPossible() {
+			return max(x.Loaded, x.Latest.Offset)
+		}
+		return x.Loaded
+	}
+	return min(start(x), start(y))
+}
+
+// UnexcusedOf returns the offsets below the start of a replica that the findings do not count as Kafka's own work, or an empty span.
+func (p *Partition) UnexcusedOf(c *Copy) replica.Span {
+	for f := range lists.Pointers(p.Findings) {
+		isOfStart := f.Code == finding.OldestSegmentRemoved || f.Code == finding.LogStartOutdated || f.Code == finding.LogStartsDiffer
+		if isOfStart && f.Severity > finding.Note && f.At.Broker == c.Broker.Name {
+			return replica.Span{From: f.At.From, To: f.At.To}
+		}
+	}
+	return replica.Span{}
 }

@@ -32,7 +32,7 @@ func Deletions(lines []LogLine) (list []Deletion) {
 	var rises []Deletion
 	for i := range lines {
 		if lines[i].Kind == serverlog.LogStartMoved {
-			rises = append(rises, deletionAt(lines, i))
+			rises = append(rises, DeletionAt(lines, i))
 		}
 	}
 	follows := func(d Deletion) int { return BoolToInt(d.Cause == serverlog.ByLeader) }
@@ -50,9 +50,9 @@ func Deletions(lines []LogLine) (list []Deletion) {
 	return list
 }
 
-// deletionAt describes the rise at lines[at]. Retention gives its cause on the lines about the segments, which come
+// DeletionAt describes the rise at lines[at]. Retention gives its cause on the lines about the segments, which come
 // before that line in some releases and after it in others.
-func deletionAt(lines []LogLine, at int) Deletion {
+func DeletionAt(lines []LogLine, at int) Deletion {
 	rise := &lines[at]
 	d := Deletion{From: -1, To: rise.Offset, FirstMs: rise.TimeMs, LastMs: rise.TimeMs, Line: rise}
 	if d.Cause, d.Limit = rise.DeletionCause(); d.Cause != "" {

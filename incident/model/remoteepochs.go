@@ -51,7 +51,7 @@ func (p *Partition) RemoteEpochsOf(c *Copy) *RemoteEpochs {
 	if file := c.Log.Partition.Epochs; file == nil || file.Malformed == nil {
 		r.Lacking = p.lackingEpochs(c, r)
 	}
-	if len(fittingEpochs(c)) > 0 && r.Lacking.From >= r.Lacking.To {
+	if len(FittingEpochs(c)) > 0 && r.Lacking.From >= r.Lacking.To {
 		return nil
 	}
 	return r
@@ -64,17 +64,17 @@ func firstLocalBatch(c *Copy) epoch.Entry {
 	return epoch.Entry{Epoch: remoteepochs.NoBatch, StartOffset: c.Log.LogEndOffset}
 }
 
-// fileEpochs returns the entries that Kafka would load from a copy's file, whatever its log start is.
-func fileEpochs(c *Copy) epoch.Cache {
+// FileEpochs returns the entries that Kafka would load from a copy's file, whatever its log start is.
+func FileEpochs(c *Copy) epoch.Cache {
 	if file := c.Log.Partition.Epochs; file == nil || file.Malformed != nil {
 		return nil
 	}
 	return epoch.Load(c.Log.Checkpoint).TruncateFromEnd(c.Log.LogEndOffset)
 }
 
-// fittingEpochs is fileEpochs, or nil if the file does not have the epoch of the first local batch.
-func fittingEpochs(c *Copy) epoch.Cache {
-	file := fileEpochs(c)
+// FittingEpochs is FileEpochs, or nil if the file does not have the epoch of the first local batch.
+func FittingEpochs(c *Copy) epoch.Cache {
+	file := FileEpochs(c)
 	first := firstLocalBatch(c)
 	if first.Epoch != remoteepochs.NoBatch && file.EpochFor(first.StartOffset) != first.Epoch {
 		return nil
@@ -83,7 +83,7 @@ func fittingEpochs(c *Copy) epoch.Cache {
 }
 
 func (p *Partition) epochSources(c *Copy) []remoteepochs.Source {
-	sources := []remoteepochs.Source{{Kind: remoteepochs.OwnFile, Epochs: fittingEpochs(c), End: c.Log.LogEndOffset, SameHistory: true}}
+	sources := []remoteepochs.Source{{Kind: remoteepochs.OwnFile, Epochs: FittingEpochs(c), End: c.Log.LogEndOffset, SameHistory: true}}
 	for i, other := range p.Copies {
 		if other == c || !other.Readable() || !other.State.Served() {
 			continue
@@ -91,7 +91,7 @@ func (p *Partition) epochSources(c *Copy) []remoteepochs.Source {
 		if p.Assumed { // an assumed pairing supplies no repair
 			break
 		}
-		epochs := fittingEpochs(other)
+		epochs := FittingEpochs(other)
 		if len(epochs) == 0 {
 			epochs = other.Log.Lineage.Rebuild()
 		}
@@ -122,7 +122,7 @@ func (p *Partition) sharesHistory(c, other *Copy) bool {
 
 // lackingEpochs returns the remote offsets that Kafka would not find with a copy's file.
 func (p *Partition) lackingEpochs(c *Copy, r *RemoteEpochs) replica.Span {
-	file := fileEpochs(c)
+	file := FileEpochs(c)
 	start := r.Start
 	x := c.Extent()
 	if x.Latest.IsPossible() {

@@ -33,7 +33,7 @@ func (p *Partition) RemotePartOf(c *Copy) RemotePart {
 		}
 		part.From = tier.Start
 		part.Unknown = replica.Span{From: traced.Unknown.From, To: min(traced.Unknown.To, local)}
-	} else if entries = fittingEpochs(c); len(entries) > 0 {
+	} else if entries = FittingEpochs(c); len(entries) > 0 {
 		// A deletion cuts this file at once, and the checkpointed log start follows later.
 		part.From = min(max(tier.Start, entries[0].StartOffset), local)
 	}

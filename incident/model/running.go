@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/finding"
+	"kafsck/replica/copywindow"
 )
 
 // RunningAndSound reports whether a replica was copied from a running broker and has no finding of severity damage
@@ -26,3 +27,10 @@ func InSync(p *Partition, c *Copy) bool {
 		return d.B == c && d.Kind != diff.Behind && d.Kind != diff.Compaction && !d.CopiedLater
 	})
 }
+
+// IsRunning reports whether the operator, the lock or the metadata say that the copy's broker was running.
+func (c *Copy) IsRunning() bool {
+	return c.MayBeRunning() && (c.Disk.Window.State == copywindow.Running || c.Disk.Window.Confirmed)
+}
+
+func (c *Copy) MayBeRunning() bool { return c.Disk != nil && c.Disk.Window.State != copywindow.Stopped }

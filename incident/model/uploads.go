@@ -9,7 +9,7 @@ import (
 // Uploaded returns the offsets that the listed remote segments have, in ascending order. It leaves out the segments that
 // end in an older epoch than the copy has there, because they belong to a history that an election has ended.
 func (p *Partition) Uploaded(c *Copy) (offsets []replica.Span) {
-	epochs := fittingEpochs(c)
+	epochs := FittingEpochs(c)
 	if len(epochs) == 0 {
 		epochs = c.Log.Lineage.Rebuild()
 	}
@@ -27,14 +27,4 @@ func (p *Partition) UploadedEnd(c *Copy) int64 {
 		return last.To
 	}
 	return 0
-}
-
-// LostBeforeUpload returns the offsets of a copy's first local segments if their .log files were removed before they
-// reached remote storage. It shows Past.Removed of a log with a remote part.
-func (p *Partition) LostBeforeUpload(c *Copy) (offsets replica.Span, isLost bool) {
-	removed := p.PastOf(c).Removed
-	if removed == nil || !p.TierOf(c).HasRemotePart() {
-		return replica.Span{}, false
-	}
-	return replica.Span{From: removed.From, To: removed.To}, true
 }

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/internal/spans"
 	"kafsck/replica"
@@ -30,7 +31,7 @@ func Clip(p *model.Partition, c *model.Copy, end int64) *model.Copy {
 	content := &clipped{c.Content(), end}
 	short.Lineage = content.Lineage()
 	rest := &model.Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, Disk: c.Disk, Clipped: true, Override: content}
-	p.JudgeExtents(rest)
+	logstart.Judge(p, rest)
 	return rest
 }
 

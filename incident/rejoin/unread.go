@@ -7,6 +7,7 @@ import (
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
@@ -93,6 +94,6 @@ func isOwnFault(p *model.Partition, c *model.Copy, l *model.Loss) bool {
 		coversLoss := a.From <= *l.From && l.To != nil && *l.To <= a.To
 		return coversLoss && !slices.Contains(producerBreaks, a.Kind)
 	})
-	isInHole = isInHole || slices.ContainsFunc(p.PastOf(c).Holes(), func(m extent.Missing) bool { return l.To != nil && m.From <= *l.From && *l.To <= m.To })
+	isInHole = isInHole || slices.ContainsFunc(past.Of(p, c).Holes(), func(m extent.Missing) bool { return l.To != nil && m.From <= *l.From && *l.To <= m.To })
 	return isShort || l.Cause == model.CauseDamage || (isInHole && l.Election == nil)
 }

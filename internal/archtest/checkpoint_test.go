@@ -15,8 +15,8 @@ var mayReadStoredEpochs = map[string][]string{
 		"incident/compare/checkpoint.go", "incident/compare/epochs.go", "incident/compare/retries.go",
 		"replica/placement/log.go",
 	},
-	"they judge its first entry for Partition.ExtentOf": {
-		"incident/model/extent.go", "incident/model/lateststart.go", "incident/model/remoteepochs.go",
+	"they judge its first entry for Copy.Extent": {
+		"incident/logstart", "incident/model/firstentry.go", "logdir/offsets.go", "incident/model/remoteepochs.go",
 	},
 	"they report what the file has": {
 		"incident/check", "incident/inspect/partition.go", "incident/inspect/remote.go",

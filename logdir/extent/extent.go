@@ -1,5 +1,5 @@
 // Package extent describes what Kafka has removed from one copy of a partition, and how certain that is.
-// Partition.ExtentOf in package incident fills it in, and every verb reads it.
+// Package incident/logstart fills it in, and every verb reads it.
 //
 // A claim that is Possible excuses a finding, and forbids a repair that could harm the remote part. A repair that gives up
 // records needs one that is Proved.

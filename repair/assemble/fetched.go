@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
@@ -32,7 +33,7 @@ func (b *Planner) FetchedCopy(fsys rofs.FS, p *model.Partition, leader int32, fr
 	}
 	broker := model.BrokerRef{ID: leader, Known: true, Name: fmt.Sprint(leader)}
 	c := &model.Copy{Index: -1, Broker: broker, State: replica.Live, Dir: "the log of " + broker.Label(), Log: log}
-	p.JudgeExtents(c)
+	logstart.Judge(p, c)
 	if b.ByDir[c.Dir] == nil {
 		spec := plan.Root{Name: b.UniqueName("leader-" + broker.Name), Path: c.Dir, Broker: &leader, Fetched: true}
 		b.ByDir[c.Dir] = b.AddRoot(spec, &logdir.LogDir{FS: fsys})

@@ -8,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/logdir/extent"
@@ -142,7 +143,7 @@ func newEditor(in Input) *editor {
 	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*model.Copy{},
 		target:     splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
 		lostValues: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
-	s.emptied = in.Partition.PastOf(in.Copy).Emptied
+	s.emptied = past.Of(in.Partition, in.Copy).Emptied
 	for _, o := range in.Others {
 		s.donors, s.copyOf[o.Log] = append(s.donors, o.Log), o
 	}

@@ -8,6 +8,7 @@ import (
 	"kafsck/diff/splice"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
@@ -176,7 +177,7 @@ func (s *editor) leaderStart() int64 {
 // oldestRemoved returns where the segments began that were removed from the start of a local log. Without their indexes, only
 // the comparison with the running leader shows that.
 func (s *editor) oldestRemoved() int64 {
-	if removed := s.Partition.PastOf(s.Copy).Removed; removed != nil {
+	if removed := past.Of(s.Partition, s.Copy).Removed; removed != nil {
 		return max(removed.From, s.leaderStart())
 	}
 	f, _ := lists.Find(s.Partition.Findings, func(f finding.Finding) bool { return f.Code == finding.OldestSegmentRemoved })

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/format/internaltopic"
+	"kafsck/incident/past"
 	"kafsck/internal/spans"
 	"kafsck/internal/words"
 	"kafsck/repair/assemble"
@@ -13,7 +14,7 @@ import (
 
 // localStart returns the offset at which the local segments should begin.
 func (s *editor) localStart() int64 {
-	if lost, isLost := s.Partition.LostBeforeUpload(s.Copy); isLost {
+	if lost, isLost := past.LostBeforeUpload(s.Partition, s.Copy); isLost {
 		return lost.From
 	}
 	if s.RestoresOldest {

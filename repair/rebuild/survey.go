@@ -7,6 +7,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
+	"kafsck/incident/logstart"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/wire"
@@ -56,7 +57,7 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 		b.leaveDamage(p.Findings)
 		if !p.Remote.Listed { // outdated metadata may have made the list seem needless
 			p.Remote = b.inc.RemoteSegments(b.Ctx).ListOf(p)
-			p.JudgeExtents(p.Copies...)
+			logstart.Judge(p, p.Copies...)
 		}
 		d := b.examine(p, setAside)
 		if d == nil {

@@ -8,6 +8,7 @@ import (
 	"kafsck/diff/splice"
 	"kafsck/epoch"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
@@ -188,7 +189,7 @@ func (w *partitionBuilder) startFromReference() {
 	if start, known := assemble.RecoverLogStart(w.p, x.Copy); known {
 		w.logStart = start
 	}
-	if lost, isLost := w.p.LostBeforeUpload(x.Copy); isLost {
+	if lost, isLost := past.LostBeforeUpload(w.p, x.Copy); isLost {
 		w.logStart = min(w.logStart, lost.From)
 	}
 	at, damaged := x.Segments[0].BaseOffset, false

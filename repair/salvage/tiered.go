@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/format/internaltopic"
+	"kafsck/incident/past"
 	"kafsck/internal/words"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
@@ -29,7 +30,7 @@ func (w *partitionBuilder) withoutOffloaded(usable []*source) []*source {
 // Consumers skip a gap in a segment, but get OFFSET_OUT_OF_RANGE for offsets that no segment covers.
 func (w *partitionBuilder) joinRemotePart() {
 	segments := &w.result.segments
-	lost, isLost := w.p.LostBeforeUpload(w.ref.Copy)
+	lost, isLost := past.LostBeforeUpload(w.p, w.ref.Copy)
 	if isLost && lost.From < (*segments)[0].Base {
 		segments.At(lost.From)
 	}

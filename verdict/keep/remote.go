@@ -7,6 +7,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
+	"kafsck/incident/past"
 	"kafsck/internal/spans"
 	"kafsck/replica"
 )
@@ -17,7 +18,7 @@ func Served(p *model.Partition, c *model.Copy) Holding {
 	for _, r := range p.RemotePartOf(c).Epochs {
 		h.Add(r.Epoch, r.From, r.To)
 	}
-	if lost, isLost := p.LostBeforeUpload(c); isLost {
+	if lost, isLost := past.LostBeforeUpload(p, c); isLost {
 		h.Remove(lost.From, lost.To)
 	}
 	h.Merge(Intact(p, c))

@@ -1,4 +1,4 @@
-package model
+package logstart
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 	"kafsck/broker/clusterstate"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
-	"kafsck/internal/lists"
+	"kafsck/incident/model"
 	"kafsck/internal/words"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
@@ -18,7 +18,8 @@ import (
 
 // LaterStartOf returns the offsets that a replica hides or lacks although a holder serves them, unless the files agree that
 // Kafka has removed them. isPersistent also compares a running follower with its leader, which takes file times.
-func (p *Partition) LaterStartOf(c *Copy, isPersistent bool) (offsets replica.Span, holder *Copy) {
+func LaterStartOf(of *model.Partition, c *model.Copy, isPersistent bool) (offsets replica.Span, holder *model.Copy) {
+	p := partition{of}
 	x := c.Extent()
 	start, isShown := deletedStart(c, x)
 	if !isShown || p.isRepartition() || p.Assumed { // Kafka Streams deletes all the time, and repeats its deletions
@@ -30,8 +31,8 @@ func (p *Partition) LaterStartOf(c *Copy, isPersistent bool) (offsets replica.Sp
 			continue
 		}
 		isInStep := p.wasInStep(other, c, start)
-		if c.mayBeRunning() {
-			isInStep = (isPersistent || x.Remote.IsProved()) && p.IsReadAfter(other, c)
+		if c.MayBeRunning() {
+			isInStep = (isPersistent || x.Remote.IsProved()) && p.isReadAfter(other, c)
 		}
 		isBetter := holder == nil || other == p.Ruling.LeaderCopy
 		isExplained := !isInStep || p.mayBeUndoneByElection(other, c, start) || p.mayBeByRetention(other, start)
@@ -44,9 +45,9 @@ func (p *Partition) LaterStartOf(c *Copy, isPersistent bool) (offsets replica.Sp
 }
 
 // deletedStart returns where a copy begins, if its own files agree on that. Otherwise they have a finding of their own.
-func deletedStart(c *Copy, x extent.Extent) (start int64, isShown bool) {
+func deletedStart(c *model.Copy, x extent.Extent) (start int64, isShown bool) {
 	start = x.Loaded
-	first, hasEntry := firstEntry(c)
+	first, hasEntry := model.FirstEntry(c)
 	if !hasEntry && c.Log.Empty() {
 		first.StartOffset = x.End
 	}
@@ -59,32 +60,32 @@ func deletedStart(c *Copy, x extent.Extent) (start int64, isShown bool) {
 }
 
 // latestStartOf returns the highest offset at which some file of a copy lets it begin.
-func (p *Partition) latestStartOf(c *Copy) int64 {
-	first, _ := firstEntry(c)
+func (p partition) latestStartOf(c *model.Copy) int64 {
+	first, _ := model.FirstEntry(c)
 	return max(c.Extent().Loaded, first.StartOffset)
 }
 
 // servesBelow reports whether a replica has all that a copy has, and the records before its start.
-func (p *Partition) servesBelow(holder, c *Copy, start int64) bool {
+func (p partition) servesBelow(holder, c *model.Copy, start int64) bool {
 	x := holder.Extent()
 	hasRecords := x.HasRemotePart() || (len(holder.Log.Lineage) > 0 && holder.Log.Lineage[0].From < start)
 	forgetsDeletion := x.IsLineLost && x.Latest.IsPossible() // that has a finding and a repair of its own
 	isSound := !forgetsDeletion && !x.IsLineWrong() && !holder.Log.Partition.IsLoose()
-	reaches := x.End >= c.Log.LogEndOffset || (c.mayBeRunning() && x.End >= start)
+	reaches := x.End >= c.Log.LogEndOffset || (c.MayBeRunning() && x.End >= start)
 	leader := p.Ruling.LeaderCopy
 	isForked := holder.Log.DivergesFrom(c.Log) || (leader != nil && holder.Log.DivergesFrom(leader.Log))
 	return hasRecords && isSound && reaches && !isForked
 }
 
-// IsReadAfter reports whether a copy is that of the leader, and was read after a follower had last changed its
+// isReadAfter reports whether a copy is that of the leader, and was read after a follower had last changed its
 // leader-epoch-checkpoint. leader may be nil.
-func (p *Partition) IsReadAfter(leader, follower *Copy) bool {
+func (p partition) isReadAfter(leader, follower *model.Copy) bool {
 	leads := leader != nil && leader == p.Ruling.LeaderCopy && !p.Ruling.Guess
-	if !leads || leader == follower || !leader.mayBeRunning() {
+	if !leads || leader == follower || !leader.MayBeRunning() {
 		return false
 	}
-	written := follower.timeOf(follower.Log.Partition.EpochsFile)
-	return !written.IsZero() && written.Add(CopySlack).UnixMilli() < leader.Disk.Window.SettledBeforeMs()
+	written := follower.TimeOf(follower.Log.Partition.EpochsFile)
+	return !written.IsZero() && written.Add(model.CopySlack).UnixMilli() < leader.Disk.Window.SettledBeforeMs()
 }
 
 // electionSlackMs is how long after its election a leader usually has written its epoch.
@@ -93,14 +94,14 @@ const electionSlackMs = 400
 // wasInStep reports whether a replica followed the partition for as long as a stopped one can have deleted the records below
 // an offset. Brokers stop one after the other, so that holds within the lag of an in-sync follower, unless the other one's
 // leader-epoch-checkpoint has changed in between.
-func (p *Partition) wasInStep(other, stopped *Copy, start int64) bool {
+func (p partition) wasInStep(other, stopped *model.Copy, start int64) bool {
 	if other.Disk == nil || stopped.Disk == nil {
 		return false
 	}
-	timing := stopped.timing()
-	ranMs, isDated := WatermarkWrittenMs(other)
-	stoppedMs, isStopDated := WatermarkWrittenMs(stopped)
-	cutMs := stopped.timeOf(stopped.Log.Partition.EpochsFile).UnixMilli()
+	timing := stopped.Timing()
+	ranMs, isDated := model.WatermarkWrittenMs(other)
+	stoppedMs, isStopDated := model.WatermarkWrittenMs(stopped)
+	cutMs := stopped.TimeOf(stopped.Log.Partition.EpochsFile).UnixMilli()
 	isCutDated := isStopDated && cutMs <= stoppedMs+timing.Watermarks().UsualMs // a later time is that of a copy or a repair
 	hasMissed := func(leftMs, endMs int64) bool {
 		return leftMs+timing.FollowerLag().UsualMs < endMs || (isCutDated && leftMs <= cutMs)
@@ -115,7 +116,7 @@ func (p *Partition) wasInStep(other, stopped *Copy, start int64) bool {
 }
 
 // inSyncUntilMs returns until when a replica was in sync with a leader of at least some epoch, and until when there was one.
-func (p *Partition) inSyncUntilMs(c *Copy, since int32) (leftMs, ledMs int64) {
+func (p partition) inSyncUntilMs(c *model.Copy, since int32) (leftMs, ledMs int64) {
 	for i, change := range p.Changes {
 		if change.Leader < 0 {
 			continue
@@ -136,14 +137,14 @@ func (p *Partition) inSyncUntilMs(c *Copy, since int32) (leftMs, ledMs int64) {
 }
 
 // epochBelow returns the leader epoch of a copy's last record below an offset, or -1.
-func epochBelow(c *Copy, offset int64) int32 {
+func epochBelow(c *model.Copy, offset int64) int32 {
 	return max(c.Log.Epochs().At(offset-1), c.Log.Credible().EpochFor(offset-1))
 }
 
 // mayBeUndoneByElection reports whether a lagging replica was elected after a copy can have deleted the records that a holder has
 // below an offset. Newer records are not the deleted ones. A tiered log also begins again after a truncation, without a deletion.
-func (p *Partition) mayBeUndoneByElection(holder, c *Copy, start int64) bool {
-	if p.Tiered() && localStart(c) >= start {
+func (p partition) mayBeUndoneByElection(holder, c *model.Copy, start int64) bool {
+	if p.Tiered() && model.LocalStart(c) >= start {
 		return false
 	}
 	var inSync []int32
@@ -161,12 +162,12 @@ func (p *Partition) mayBeUndoneByElection(holder, c *Copy, start int64) bool {
 }
 
 // mayBeByRetention reports whether retention can have let another replica begin at an offset, below which a holder has records.
-func (p *Partition) mayBeByRetention(holder *Copy, start int64) bool {
+func (p partition) mayBeByRetention(holder *model.Copy, start int64) bool {
 	if slices.ContainsFunc(p.Remote.Held, func(s check.RemoteSegment) bool { return s.To <= start }) {
 		return false // retention would have deleted that segment too
 	}
-	beginsSegment := func(c *Copy) bool {
-		return localStart(c) >= start || SegmentBase(c.Log, start) == start
+	beginsSegment := func(c *model.Copy) bool {
+		return model.LocalStart(c) >= start || model.SegmentBase(c.Log, start) == start
 	}
 	last := p.Metadata.Last()
 	live := p.ReadableLive()
@@ -182,11 +183,11 @@ func (p *Partition) mayBeByRetention(holder *Copy, start int64) bool {
 		return true
 	}
 	ageMs := max(p.Cluster.State.EndTimeMs, holder.Log.MaxTimestamp) - newestMs
-	return p.MayHaveExpired(ageMs, holder.Log.Bytes, true)
+	return MayHaveExpired(p.Partition, ageMs, holder.Log.Bytes, true)
 }
 
 // newestBelowMs returns a time that the newest record below an offset has reached, or -1.
-func newestBelowMs(c *Copy, offset int64) int64 {
+func newestBelowMs(c *model.Copy, offset int64) int64 {
 	ms, _ := c.Log.TimesAround(offset)
 	for b, err := range c.Log.Blocks(offset-1, offset) {
 		if err == nil && b.Whole() && !b.Summary { // the comparison of the replicas reports a failed read
@@ -204,7 +205,8 @@ const (
 
 // MayHaveExpired reports whether the lowest retention that the topic has had removes records of some age, from a log of some
 // size. Kafka's defaults stand for unknown settings, unless isLenient is set.
-func (p *Partition) MayHaveExpired(ageMs, bytes int64, isLenient bool) bool {
+func MayHaveExpired(of *model.Partition, ageMs, bytes int64, isLenient bool) bool {
+	p := partition{of}
 	if p.isOnlyCompacted() && len(p.PolicyChanges()) < 2 {
 		return false
 	}
@@ -222,26 +224,15 @@ func (p *Partition) MayHaveExpired(ageMs, bytes int64, isLenient bool) bool {
 	})
 }
 
-// UnexcusedOf returns the offsets below the start of a replica that the findings do not count as Kafka's own work, or an empty span.
-func (p *Partition) UnexcusedOf(c *Copy) replica.Span {
-	for f := range lists.Pointers(p.Findings) {
-		isOfStart := f.Code == finding.OldestSegmentRemoved || f.Code == finding.LogStartOutdated || f.Code == finding.LogStartsDiffer
-		if isOfStart && f.Severity > finding.Note && f.At.Broker == c.Broker.Name {
-			return replica.Span{From: f.At.From, To: f.At.To}
-		}
-	}
-	return replica.Span{}
-}
-
 // LaterStartFinding reports that a replica begins after some offsets which a holder serves. It is unrepairable if the replica has
 // no segment of them left.
-func LaterStartFinding(p *Partition, c *Copy, holder BrokerRef, offsets replica.Span) finding.Finding {
+func LaterStartFinding(p *model.Partition, c *model.Copy, holder model.BrokerRef, offsets replica.Span) finding.Finding {
 	f := finding.Finding{Code: finding.LogStartsDiffer, Severity: finding.Warning, Count: 1, Next: check.Next(finding.LogStartsDiffer),
 		At:      check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}.At(c.Dir),
 		Summary: fmt.Sprintf("it begins at offset %d, but %s serves %s", offsets.To, holder.Label(), words.Offsets(offsets.From, offsets.To))}
 	f.At.From = offsets.From
 	f.At.To = offsets.To
-	if localStart(c) >= offsets.To {
+	if model.LocalStart(c) >= offsets.To {
 		f.Severity = finding.Damage
 		f.Unrepairable = true
 	}

@@ -1,10 +1,12 @@
-package model
+// Package past says which offsets a copy once had, by what its checkpoints, indexes and file names still show.
+package past
 
 import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
 	"kafsck/format/kraft"
+	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
@@ -13,8 +15,8 @@ import (
 	"kafsck/replica/anomaly"
 )
 
-// PastOf says which offsets a copy once had and has no more. It reads no file, and is zero for a copy that could not be read.
-func (p *Partition) PastOf(c *Copy) (past extent.Past) {
+// Of says which offsets a copy once had and has no more. It reads no file, and is zero for a copy that could not be read.
+func Of(p *model.Partition, c *model.Copy) (past extent.Past) {
 	if !c.Readable() || c.Log.Partition == nil { // a shard keeps only the outline of a log
 		return past
 	}
@@ -22,13 +24,13 @@ func (p *Partition) PastOf(c *Copy) (past extent.Past) {
 	if c.State != replica.Live || c.Clipped || len(c.Log.Segments) == 0 {
 		return past
 	}
-	past.Removed = p.removedSegments(c)
-	past.Emptied = p.emptiedSegments(c)
-	past.Marks = append(past.Marks, p.fileMarks(c)...)
+	past.Removed = removedSegments(p, c)
+	past.Emptied = emptiedSegments(p, c)
+	past.Marks = append(past.Marks, fileMarks(p, c)...)
 	return past
 }
 
-func checkpointMarks(c *Copy) (marks []extent.Mark) {
+func checkpointMarks(c *model.Copy) (marks []extent.Mark) {
 	l := c.Log
 	if l.EndsBelowHighWatermark() {
 		marks = append(marks, extent.Mark{Kind: extent.HighWatermark, Offset: *l.HighWatermark, File: l.HighWatermarkFile})
@@ -46,7 +48,7 @@ func checkpointMarks(c *Copy) (marks []extent.Mark) {
 
 // fileMarks returns the indexes and producer snapshots above the log end. A truncation renames a .log before its indexes, and
 // removes the snapshots last, so a kill can leave both.
-func (p *Partition) fileMarks(c *Copy) (marks []extent.Mark) {
+func fileMarks(p *model.Partition, c *model.Copy) (marks []extent.Mark) {
 	l := c.Log
 	later := lists.Filter(l.Partition.Segments, func(s *logdir.Segment) bool { return s.BaseOffset > l.LogEndOffset })
 	if len(later) == 0 || slices.ContainsFunc(later, hasRenamedLog) {
@@ -66,7 +68,7 @@ func (p *Partition) fileMarks(c *Copy) (marks []extent.Mark) {
 		if continuesEnd {
 			files = indexesOf(s)
 		}
-		if s.Snapshot != nil && !p.mayHaveTruncatedBelowSnapshots(c) {
+		if s.Snapshot != nil && !mayHaveTruncatedBelowSnapshots(p, c) {
 			files = append(files, s.Snapshot)
 		}
 		for _, f := range files {
@@ -81,7 +83,7 @@ func (p *Partition) fileMarks(c *Copy) (marks []extent.Mark) {
 // mayHaveTruncatedBelowSnapshots reports whether a truncation can explain a producer snapshot above the log end. Old releases
 // leave those. And a follower that truncates to an offset that its cleaner has emptied writes one there, and takes its
 // cleaner's line back to the active segment.
-func (p *Partition) mayHaveTruncatedBelowSnapshots(c *Copy) bool {
+func mayHaveTruncatedBelowSnapshots(p *model.Partition, c *model.Copy) bool {
 	if c.Log.HasLegacy {
 		return true
 	}
@@ -109,9 +111,9 @@ func keptFrom(x extent.Extent) int64 { return max(x.Line.Offset, x.Listed.Offset
 // removedSegments returns Past.Removed. Kafka raises the log start and cuts the epoch file before it deletes a segment, and
 // renames all its files. Whoever copies only the newest segments takes no older index. Producer snapshots prove nothing here,
 // because they also stay when the commands of kafsck usage move segments away.
-func (p *Partition) removedSegments(c *Copy) *extent.Missing {
+func removedSegments(p *model.Partition, c *model.Copy) *extent.Missing {
 	dir := c.Log.Partition
-	first := localStart(c)
+	first := model.LocalStart(c)
 	var indexes []*logdir.File
 	for _, s := range dir.Segments {
 		if isOrphan(s) && s.BaseOffset < first {
@@ -143,7 +145,7 @@ func (p *Partition) removedSegments(c *Copy) *extent.Missing {
 }
 
 // MayBeDeleting reports whether retention or the cleaner may have removed a segment while the files were copied.
-func MayBeDeleting(p *Partition, c *Copy) bool {
+func MayBeDeleting(p *model.Partition, c *model.Copy) bool {
 	if !c.Hot() || c.Log.Partition.LogDir.Live {
 		return false
 	}
@@ -153,7 +155,7 @@ func MayBeDeleting(p *Partition, c *Copy) bool {
 
 // emptiedSegments returns Past.Emptied. A segment is closed when the next one begins, so its name and that of the next show
 // its offsets.
-func (p *Partition) emptiedSegments(c *Copy) (list []extent.Missing) {
+func emptiedSegments(p *model.Partition, c *model.Copy) (list []extent.Missing) {
 	l := c.Log
 	closed := l.Segments[:len(l.Segments)-1]
 	isEmpty := func(s *logdir.Segment) bool { return s.Log.Size == 0 }
@@ -166,7 +168,7 @@ func (p *Partition) emptiedSegments(c *Copy) (list []extent.Missing) {
 	for i, s := range closed {
 		m := extent.Missing{From: max(s.BaseOffset, keptFrom(x)), To: l.Segments[i+1].BaseOffset, Proofs: append([]*logdir.File{s.Log}, indexesOf(s)...)}
 		m.MayBeSparse = x.CleanerExplains(m.From + 1)
-		if !isEmpty(s) || m.From >= m.To || !p.hadBatches(c, x, s, m) {
+		if !isEmpty(s) || m.From >= m.To || !hadBatches(p, c, x, s, m) {
 			list = append(list, cutFrom(c, x, i)...)
 			list = append(list, removedAfter(c, x, i, orphans)...)
 			continue
@@ -189,7 +191,7 @@ func isWrongEntry(a anomaly.Anomaly) bool {
 
 // cutFrom returns the offsets after the last batch of a closed segment, if its indexes have entries for some of them. The cleaner
 // writes new indexes with each segment.
-func cutFrom(c *Copy, x extent.Extent, segment int) []extent.Missing {
+func cutFrom(c *model.Copy, x extent.Extent, segment int) []extent.Missing {
 	l := c.Log
 	s := l.Segments[segment]
 	if s.Log.Size == 0 || len(l.Lineage) == 0 || mayBeCleaning(c) {
@@ -222,7 +224,7 @@ func cutFrom(c *Copy, x extent.Extent, segment int) []extent.Missing {
 
 // removedAfter returns the offsets between a closed segment of a compacted log and the next one, if indexes without a .log
 // show that a segment had them. The cleaner renames all files of a segment, and keeps a .swap file until it is done.
-func removedAfter(c *Copy, x extent.Extent, segment int, orphans []*logdir.Segment) []extent.Missing {
+func removedAfter(c *model.Copy, x extent.Extent, segment int, orphans []*logdir.Segment) []extent.Missing {
 	l := c.Log
 	m := extent.Missing{To: l.Segments[segment+1].BaseOffset, MayBeSparse: true}
 	for _, s := range orphans {
@@ -253,13 +255,13 @@ func endsBy(l *replica.Log, segment int, offset int64) bool {
 func hasTimes(s *logdir.Segment) bool { return s.TimeIndex != nil && s.TimeIndex.Size > 0 }
 
 // mayBeCleaning reports whether the cleaner may have been replacing segments when the broker stopped or was copied.
-func mayBeCleaning(c *Copy) bool {
+func mayBeCleaning(c *model.Copy) bool {
 	return c.Hot() || slices.ContainsFunc(c.Log.Partition.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
 }
 
 // hadBatches reports whether an empty closed segment belongs in Past.Emptied. The cleaner leaves such segments, and a repair adds
 // one after the remote part of a log. Neither has an entry in its time index.
-func (p *Partition) hadBatches(c *Copy, x extent.Extent, s *logdir.Segment, m extent.Missing) bool {
+func hadBatches(p *model.Partition, c *model.Copy, x extent.Extent, s *logdir.Segment, m extent.Missing) bool {
 	l := c.Log
 	if m.MayBeSparse {
 		return hasTimes(s) && !mayBeCleaning(c)
@@ -274,7 +276,7 @@ func (p *Partition) hadBatches(c *Copy, x extent.Extent, s *logdir.Segment, m ex
 // has a directory. file has the highest high watermark, and is nil if none is above the log start.
 func CheckpointedRange(dirs []*logdir.LogDir, topic string, partition int32) (offsets replica.Span, file *logdir.File) {
 	for _, d := range dirs {
-		offsets.From = max(offsets.From, lineIn(d.LogStarts, topic, partition))
+		offsets.From = max(offsets.From, d.Named(topic, partition).LogStartLine().Proved)
 		if watermark := d.Named(topic, partition).HighWatermark(); watermark.Proved > offsets.To {
 			offsets.To = watermark.Proved
 			file = watermark.File
@@ -286,21 +288,12 @@ func CheckpointedRange(dirs []*logdir.LogDir, topic string, partition int32) (of
 	return offsets, file
 }
 
-// lineIn returns a partition's line of a checkpoint, or 0. f may be nil.
-func lineIn(f *logdir.CheckpointFile, topic string, partition int32) int64 {
-	if f == nil || f.OffsetFile == nil || f.Malformed != nil {
-		return 0
+// LostBeforeUpload returns the offsets of a copy's first local segments if their .log files were removed before they
+// reached remote storage. It shows Past.Removed of a log with a remote part.
+func LostBeforeUpload(p *model.Partition, c *model.Copy) (offsets replica.Span, isLost bool) {
+	removed := Of(p, c).Removed
+	if removed == nil || !p.TierOf(c).HasRemotePart() {
+		return replica.Span{}, false
 	}
-	offset, _ := f.Lookup(topic, partition)
-	return offset
-}
-
-// LogDirsOf returns the log directories of some brokers that are among the inputs.
-func LogDirsOf(cl *Cluster, brokers []int32) (dirs []*logdir.LogDir) {
-	for _, b := range cl.Brokers {
-		if b.IDKnown && slices.Contains(brokers, b.ID) {
-			dirs = append(dirs, b.Dirs...)
-		}
-	}
-	return dirs
+	return replica.Span{From: removed.From, To: removed.To}, true
 }

@@ -1,10 +1,11 @@
-package model
+package logstart
 
 import (
 	"math"
 
 	"kafsck/epoch"
 	"kafsck/format/serverlog"
+	"kafsck/incident/model"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
 )
@@ -28,7 +29,8 @@ func (d PossibleDeletion) Covers(offset int64, leaderEpoch int32) bool {
 }
 
 // PossibleDeletions returns those of all copies, and the requests that the server logs report. It reads no file.
-func (p *Partition) PossibleDeletions() (list []PossibleDeletion) {
+func PossibleDeletions(of *model.Partition) (list []PossibleDeletion) {
+	p := partition{of}
 	for c := range p.ReadableCopies {
 		if first, found := p.lateFirstEntry(c); found {
 			list = append(list, PossibleDeletion{first, c.Log.Lineage})
@@ -38,7 +40,7 @@ func (p *Partition) PossibleDeletions() (list []PossibleDeletion) {
 		if line.Kind != serverlog.LogStartMoved {
 			continue
 		}
-		if d := deletionAt(p.ServerLines, i); d.Cause == serverlog.ByRequest {
+		if d := model.DeletionAt(p.ServerLines, i); d.Cause == serverlog.ByRequest {
 			list = append(list, PossibleDeletion{Entry: epoch.Entry{Epoch: p.latestEpochBy(d.LastMs), StartOffset: d.To}})
 		}
 	}
@@ -46,9 +48,9 @@ func (p *Partition) PossibleDeletions() (list []PossibleDeletion) {
 }
 
 // latestEpochBy returns the highest leader epoch that can have begun by some time. The time is -1 if it is unknown.
-func (p *Partition) latestEpochBy(ms int64) int32 {
+func (p partition) latestEpochBy(ms int64) int32 {
 	for i, change := range p.Changes {
-		isLater := ms >= 0 && !change.FromSnapshot && change.TimeMs > ms+ClockMargin.Milliseconds()
+		isLater := ms >= 0 && !change.FromSnapshot && change.TimeMs > ms+model.ClockMargin.Milliseconds()
 		if isLater && i > 0 {
 			return p.Changes[i-1].LeaderEpoch
 		}
@@ -56,7 +58,7 @@ func (p *Partition) latestEpochBy(ms int64) int32 {
 	return math.MaxInt32
 }
 
-func (p *Partition) lateFirstEntry(c *Copy) (first epoch.Entry, found bool) {
+func (p partition) lateFirstEntry(c *model.Copy) (first epoch.Entry, found bool) {
 	dir := c.Log.Partition
 	switch {
 	case dir == nil, c.State == replica.Deleted, c.State == replica.Cleaned: // these have no epoch file of their own
@@ -66,7 +68,7 @@ func (p *Partition) lateFirstEntry(c *Copy) (first epoch.Entry, found bool) {
 	case c.State == replica.Prestart:
 		return first, false
 	}
-	first, found = firstEntry(c)
+	first, found = model.FirstEntry(c)
 	// A truncation below the log start empties the epoch file, and leaves the old line for up to a minute.
 	if line, _ := lineOf(c); !found && line > c.Log.LogEndOffset {
 		return epoch.Entry{Epoch: p.LatestEpoch(), StartOffset: line}, true
@@ -75,9 +77,9 @@ func (p *Partition) lateFirstEntry(c *Copy) (first epoch.Entry, found bool) {
 }
 
 // expectedFirstEntry returns the highest offset at which the epoch file of a copy begins if no records were deleted.
-func (p *Partition) expectedFirstEntry(c *Copy) int64 {
+func (p partition) expectedFirstEntry(c *model.Copy) int64 {
 	l := c.Log
-	offset := localStart(c) // even if a power cut has emptied that segment
+	offset := model.LocalStart(c) // even if a power cut has emptied that segment
 	beginsWithoutEpoch := len(l.Lineage) > 0 && l.Lineage[0].Epoch < 0
 	if beginsWithoutEpoch || p.CompactedAt(offset) {
 		return firstEpochOffset(c, &extent.Extent{End: l.LogEndOffset})
@@ -85,7 +87,7 @@ func (p *Partition) expectedFirstEntry(c *Copy) int64 {
 	// Kafka soon renames the segments below a new log start.
 	for other := range p.ReadableCopies {
 		if other.State == replica.Deleted && other.Dir == c.Dir {
-			offset = min(offset, localStart(other))
+			offset = min(offset, model.LocalStart(other))
 		}
 	}
 	return offset

@@ -1,4 +1,4 @@
-package model
+package logstart
 
 import (
 	"slices"
@@ -8,10 +8,9 @@ import (
 	"kafsck/broker/processes"
 	"kafsck/epoch"
 	"kafsck/format/kraft"
+	"kafsck/incident/model"
 	"kafsck/internal/lists"
-	"kafsck/logdir"
 	"kafsck/logdir/extent"
-	"kafsck/replica/copywindow"
 )
 
 // Two events make leader-epoch-checkpoint begin above the log start. A deletion of records cuts the file at once, and
@@ -21,14 +20,14 @@ import (
 // lateEntry is a first entry of leader-epoch-checkpoint that lies above Extent.Loaded.
 type lateEntry struct {
 	epoch.Entry
-	p      *Partition
-	c      *Copy
+	p      partition
+	c      *model.Copy
 	x      *extent.Extent
-	others []*Copy
+	others []*model.Copy
 }
 
 // latestDeletion returns Extent.Latest and Extent.Effect. The other fields of x are set.
-func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, extent.Effect) {
+func (p partition) latestDeletion(c *model.Copy, x *extent.Extent) (extent.Claim, extent.Effect) {
 	l := c.Log
 	if l.LogStartSource == "epoch-file" {
 		claim := extent.Claim{Offset: l.LogStartOffset, Strength: extent.Proved, Why: "only a deletion cuts leader-epoch-checkpoint there"}
@@ -49,8 +48,8 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 	}
 	var claim extent.Claim
 	isUndone := isLineCurrent(c, x)
-	if first, ok := firstEntry(c); ok {
-		e := lateEntry{Entry: first, p: p, c: c, x: x, others: p.witnesses(c)}
+	if first, ok := model.FirstEntry(c); ok {
+		e := lateEntry{Entry: first, p: p, c: c, x: x, others: p.Witnesses(c)}
 		if first.StartOffset <= firstEpochOffset(c, x) && !e.isShared() {
 			return extent.Claim{}, extent.Readable
 		}
@@ -70,7 +69,7 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 	case !claim.IsPossible() || isUndone:
 		return claim, extent.Readable
 	case x.IsLineLost || p.wasCutBeforeRestart(c):
-	case claim.IsProved() && c.isRunning():
+	case claim.IsProved() && c.IsRunning():
 		return claim, extent.Hidden
 	}
 	return claim, extent.InDoubt
@@ -78,7 +77,7 @@ func (p *Partition) latestDeletion(c *Copy, x *extent.Extent) (extent.Claim, ext
 
 // firstEpochOffset returns where an intact file of a local log may begin. That is above its start if the first messages
 // have no epochs, if a follower has fetched a compacted log, or if there is no batch yet.
-func firstEpochOffset(c *Copy, x *extent.Extent) int64 {
+func firstEpochOffset(c *model.Copy, x *extent.Extent) int64 {
 	if x.HasRemotePart() {
 		return x.Loaded
 	}
@@ -90,8 +89,8 @@ func firstEpochOffset(c *Copy, x *extent.Extent) int64 {
 }
 
 // deletionOnOthers returns the deletion of a copy that has lost both of its checkpoints.
-func (p *Partition) deletionOnOthers(c *Copy, x *extent.Extent) (claim extent.Claim) {
-	for _, other := range p.witnesses(c) {
+func (p partition) deletionOnOthers(c *model.Copy, x *extent.Extent) (claim extent.Claim) {
+	for _, other := range p.Witnesses(c) {
 		line := p.judgeLine(other)
 		isHigher := line.Offset > max(x.Loaded, claim.Offset) && line.Offset <= x.End
 		if line.IsProved() && isHigher && !other.Log.DivergesFrom(c.Log) {
@@ -103,9 +102,9 @@ func (p *Partition) deletionOnOthers(c *Copy, x *extent.Extent) (claim extent.Cl
 
 // deletionBeforeFetch returns the deletion of a tiered follower that has just begun again at its leader's log start. That
 // empties leader-epoch-checkpoint (UnifiedLog.truncateFullyAndStartAt).
-func (p *Partition) deletionBeforeFetch(c *Copy, x *extent.Extent) extent.Claim {
-	for _, other := range p.witnesses(c) {
-		first, ok := firstEntry(other)
+func (p partition) deletionBeforeFetch(c *model.Copy, x *extent.Extent) extent.Claim {
+	for _, other := range p.Witnesses(c) {
+		first, ok := model.FirstEntry(other)
 		if !ok || first.StartOffset != x.Local || !isLineLagging(c) {
 			continue
 		}
@@ -141,7 +140,7 @@ func (e *lateEntry) judge() (extent.Strength, string) {
 	return extent.Refuted, "Kafka begins a new file there, and nothing shows a deletion"
 }
 
-func (e *lateEntry) hasLineAbove(other *Copy) bool {
+func (e *lateEntry) hasLineAbove(other *model.Copy) bool {
 	line := e.p.judgeLine(other)
 	return line.IsProved() && line.Offset >= e.StartOffset
 }
@@ -156,24 +155,24 @@ func (e *lateEntry) refutation() string {
 	dir := e.c.Log.Partition
 	if !e.x.IsLineLost && e.p.isOnlyCompacted() {
 		changed := lists.LastOrNil(e.p.PolicyChanges())
-		if changed != nil && changed.TimeMs < e.c.timeOfCheckpoint(dir.LogDir.LogStarts).UnixMilli() {
+		if changed != nil && changed.TimeMs < e.c.TimeOfCheckpoint(dir.LogDir.LogStarts).UnixMilli() {
 			return "Kafka deletes no records of a topic that is only compacted"
 		}
 	}
-	written := e.c.timeOf(dir.EpochsFile)
+	written := e.c.TimeOf(dir.EpochsFile)
 	if written.IsZero() {
 		return ""
 	}
-	reached := written.Add(e.c.timing().Watermarks().Usual())
+	reached := written.Add(e.c.Timing().Watermarks().Usual())
 	if e.mayComeFromLeader() { // that leader may have died at once, or its followers may have stalled
-		reached = written.Add(e.c.timing().FollowerLag().Longest())
-		if !e.c.timeOf(e.c.Log.HighWatermarkFile).After(reached) {
+		reached = written.Add(e.c.Timing().FollowerLag().Longest())
+		if !e.c.TimeOf(e.c.Log.HighWatermarkFile).After(reached) {
 			return ""
 		}
 	}
 	for _, other := range e.others {
-		ranLater := other.timeOf(other.Log.HighWatermarkFile).After(reached)
-		first, ok := firstEntry(other)
+		ranLater := other.TimeOf(other.Log.HighWatermarkFile).After(reached)
+		first, ok := model.FirstEntry(other)
 		isInSync := other.State == e.c.State && other.Broker.In(last.ISR)
 		if isInSync && ranLater && (ok && first.StartOffset < e.StartOffset) {
 			return other.Broker.Label() + " is in sync and ran later, but has no such deletion"
@@ -183,9 +182,9 @@ func (e *lateEntry) refutation() string {
 }
 
 // isOnlyCompacted reports whether Kafka refuses to delete records of the topic. It accepts that with an empty policy.
-func (p *Partition) isOnlyCompacted() bool {
+func (p partition) isOnlyCompacted() bool {
 	policy := p.Config().Get(clusterstate.CleanupPolicy)
-	return policy.Has(CompactPolicy) && !policy.Has(DeletePolicy)
+	return policy.Has(model.CompactPolicy) && !policy.Has(model.DeletePolicy)
 }
 
 // isProved reports whether no lost file would have been begun again at the entry.
@@ -212,7 +211,7 @@ func (e *lateEntry) mayBePending() bool {
 		return true
 	}
 	isHot := e.c.Disk != nil && e.p.SeemsHot(e.c)
-	return slices.ContainsFunc(e.p.ReadableLive(), func(other *Copy) bool {
+	return slices.ContainsFunc(e.p.ReadableLive(), func(other *model.Copy) bool {
 		return other.Log.LogStartOffset >= e.StartOffset || (isHot && other.Log.LogStartOffset > 0)
 	})
 }
@@ -236,44 +235,38 @@ func (e *lateEntry) mayBeUndone() bool {
 
 // mayComeFromLeader reports whether the entry lies inside its epoch, on a broker that may have taken the request as the leader.
 func (e *lateEntry) mayComeFromLeader() bool {
-	mayHaveLed := func(c *Copy) bool {
-		written := c.timeOf(c.Log.Partition.EpochsFile)
+	mayHaveLed := func(c *model.Copy) bool {
+		written := c.TimeOf(c.Log.Partition.EpochsFile)
 		return slices.ContainsFunc(e.p.Changes, func(x kraft.Change) bool {
-			isEarlier := written.IsZero() || x.FromSnapshot || x.TimeMs <= written.Add(CopySlack).UnixMilli()
+			isEarlier := written.IsZero() || x.FromSnapshot || x.TimeMs <= written.Add(model.CopySlack).UnixMilli()
 			return x.LeaderEpoch >= e.Epoch && c.Broker.Is(x.Leader) && isEarlier
 		})
 	}
-	isOnLeader := func(other *Copy) bool { return e.isSharedBy(other) && mayHaveLed(other) }
+	isOnLeader := func(other *model.Copy) bool { return e.isSharedBy(other) && mayHaveLed(other) }
 	return e.cutsEpoch() && (e.p.LacksElectionAfter(e.Epoch) || mayHaveLed(e.c) || slices.ContainsFunc(e.others, isOnLeader))
 }
 
-func (p *Partition) isRepartition() bool { return clusterstate.IsRepartition(p.Topic) }
+func (p partition) isRepartition() bool { return clusterstate.IsRepartition(p.Topic) }
 
 // cutsEpoch reports whether the entry lies inside its epoch, and not at the start of a segment.
-func (e *lateEntry) cutsEpoch() bool { return cutsEpochOf(e.c, e.Entry) }
+func (e *lateEntry) cutsEpoch() bool { return model.CutsEpochOf(e.c, e.Entry) }
 
-func cutsEpochOf(c *Copy, e epoch.Entry) bool {
-	l := c.Log
-	beginsSegment := slices.ContainsFunc(l.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == e.StartOffset })
-	return !beginsSegment && len(l.Segments) > 0 && l.Epochs().At(min(e.StartOffset, l.LogEndOffset)-1) == e.Epoch
-}
-
-func (e *lateEntry) hasLed() bool { return e.p.hasLed(e.c, e.Epoch) }
+func (e *lateEntry) hasLed() bool { return e.p.HasLed(e.c, e.Epoch) }
 
 func (e *lateEntry) isShared() bool { return slices.ContainsFunc(e.others, e.isSharedBy) }
 
 // isSharedBy reports whether the file of another broker begins at the same offset, and that is inside an epoch on one of them.
-func (e *lateEntry) isSharedBy(other *Copy) bool {
-	first, ok := firstEntry(other)
+func (e *lateEntry) isSharedBy(other *model.Copy) bool {
+	first, ok := model.FirstEntry(other)
 	isSame := ok && first.StartOffset == e.StartOffset && other.Broker != e.c.Broker
-	return isSame && (e.cutsEpoch() || cutsEpochOf(other, first))
+	return isSame && (e.cutsEpoch() || model.CutsEpochOf(other, first))
 }
 
 // isContradicted reports whether another replica has the entry's offset, and lists earlier ones.
 func (e *lateEntry) isContradicted() bool {
-	return slices.ContainsFunc(e.others, func(other *Copy) bool {
+	return slices.ContainsFunc(e.others, func(other *model.Copy) bool {
 		start, known := checkpointedStart(other)
-		if first, ok := firstEntry(other); ok {
+		if first, ok := model.FirstEntry(other); ok {
 			start = max(start, first.StartOffset)
 			known = true
 		}
@@ -309,15 +302,17 @@ func (e *lateEntry) isOnAllInSync() bool {
 	if last == nil || e.p.Stale || !e.c.Broker.In(last.ISR) {
 		return false
 	}
-	agrees := func(other *Copy) bool { return other.Broker.In(last.ISR) && firstListedOffset(other) == e.StartOffset }
+	agrees := func(other *model.Copy) bool {
+		return other.Broker.In(last.ISR) && firstListedOffset(other) == e.StartOffset
+	}
 	return len(lists.Filter(e.p.ReadableLive(), agrees)) == len(last.ISR)
 }
 
 // firstListedOffset returns where the first entry of a copy's file begins, or -1. After all records were deleted, that is
 // the log end. Only the epoch of the last batch shows such a deletion, because a new leader writes the same into an
 // emptied file.
-func firstListedOffset(c *Copy) int64 {
-	if file := fileEpochs(c); len(file) > 0 {
+func firstListedOffset(c *model.Copy) int64 {
+	if file := model.FileEpochs(c); len(file) > 0 {
 		return file[0].StartOffset
 	}
 	end := c.Log.LogEndOffset
@@ -329,7 +324,7 @@ func firstListedOffset(c *Copy) int64 {
 
 // isLineCurrent reports whether the broker wrote its log starts after a copy's leader-epoch-checkpoint, so that no deletion
 // is pending. A clean shutdown does that too (LogManager.shutdown).
-func isLineCurrent(c *Copy, x *extent.Extent) bool {
+func isLineCurrent(c *model.Copy, x *extent.Extent) bool {
 	dir := c.Log.Partition.LogDir
 	if x.IsLineLost || dir.LogStarts == nil {
 		return false
@@ -337,72 +332,28 @@ func isLineCurrent(c *Copy, x *extent.Extent) bool {
 	if dir.CleanShutdown {
 		return true
 	}
-	epochs := c.timeOf(c.Log.Partition.EpochsFile)
-	starts := c.timeOfCheckpoint(dir.LogStarts)
-	if epochs.IsZero() || !starts.After(epochs.Add(CopySlack)) {
+	epochs := c.TimeOf(c.Log.Partition.EpochsFile)
+	starts := c.TimeOfCheckpoint(dir.LogStarts)
+	if epochs.IsZero() || !starts.After(epochs.Add(model.CopySlack)) {
 		return false
 	}
 	// A repair may have written the file while the broker was down.
-	ranUntil := c.timeOfCheckpoint(dir.HighWatermarks)
+	ranUntil := c.TimeOfCheckpoint(dir.HighWatermarks)
 	if m := c.Disk.Metadata; m != nil && m.EndTimeMs > 0 && m.EndTimeMs < ranUntil.UnixMilli() {
 		ranUntil = time.UnixMilli(m.EndTimeMs)
 	}
-	return !starts.After(ranUntil.Add(c.timing().LogStarts().Usual()))
+	return !starts.After(ranUntil.Add(c.Timing().LogStarts().Usual()))
 }
 
 // isLineLagging reports whether file times show that a running broker wrote leader-epoch-checkpoint, and has not written
 // its log starts since. Archives round those times, so they may be equal.
-func isLineLagging(c *Copy) bool {
+func isLineLagging(c *model.Copy) bool {
 	dir := c.Log.Partition.LogDir
-	starts := c.timeOfCheckpoint(dir.LogStarts)
+	starts := c.TimeOfCheckpoint(dir.LogStarts)
 	if dir.CleanShutdown || starts.IsZero() {
 		return false
 	}
-	epochs := c.timeOf(c.Log.Partition.EpochsFile)
-	ranUntil := c.timeOfCheckpoint(dir.HighWatermarks).Add(c.timing().Watermarks().Usual())
+	epochs := c.TimeOf(c.Log.Partition.EpochsFile)
+	ranUntil := c.TimeOfCheckpoint(dir.HighWatermarks).Add(c.Timing().Watermarks().Usual())
 	return !epochs.Before(starts) && !epochs.After(ranUntil)
 }
-
-func (c *Copy) timing() clusterstate.Timing {
-	if c.Disk == nil {
-		return clusterstate.Timing{}
-	}
-	return c.Disk.Window.Timing
-}
-
-// timeOf returns when a file of the copy's broker was written, or the zero time.
-func (c *Copy) timeOf(f *logdir.File) time.Time {
-	if c.Disk == nil {
-		return time.Time{}
-	}
-	return c.Disk.Window.Times.Of(f)
-}
-
-// WatermarkWrittenMs returns when the high watermark of a copy was checkpointed. A file time after the end of the broker's
-// metadata is that of the copying.
-func WatermarkWrittenMs(c *Copy) (ms int64, isDated bool) {
-	if written := c.timeOf(c.Log.HighWatermarkFile); !written.IsZero() {
-		ms = written.UnixMilli()
-		isDated = true
-	}
-	m := c.Disk.Metadata
-	hasDatedMetadata := m != nil && m.EndTimeMs > 0
-	if hasDatedMetadata && (!isDated || ms > m.EndTimeMs) {
-		return m.EndTimeMs - c.timing().Watermarks().UsualMs, true
-	}
-	return ms, isDated
-}
-
-func (c *Copy) timeOfCheckpoint(f *logdir.CheckpointFile) time.Time {
-	if f == nil {
-		return time.Time{}
-	}
-	return c.timeOf(f.File)
-}
-
-// isRunning reports whether the operator, the lock or the metadata say that the copy's broker was running.
-func (c *Copy) isRunning() bool {
-	return c.mayBeRunning() && (c.Disk.Window.State == copywindow.Running || c.Disk.Window.Confirmed)
-}
-
-func (c *Copy) mayBeRunning() bool { return c.Disk != nil && c.Disk.Window.State != copywindow.Stopped }

@@ -1,10 +1,11 @@
-package model
+package logstart
 
 import (
 	"slices"
 
 	"kafsck/format/kraft"
 	"kafsck/format/restorecall"
+	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir/extent"
 )
@@ -12,14 +13,14 @@ import (
 // doubtLine judges a line of log-start-offset-checkpoint that lies above the first entry of the copy's leader-epoch-checkpoint.
 // A deletion cuts that file first, so one of the two is wrong. The line can be from before a truncation: a follower that
 // truncates below its log start lowers that start (UnifiedLog.truncateTo), and checkpoints it up to a minute later.
-func (p *Partition) doubtLine(c *Copy, line int64) (claim extent.Claim, isDoubted bool) {
-	first, ok := firstEntry(c)
-	hidesRecords := line > localStart(c) || p.Tiered()
+func (p partition) doubtLine(c *model.Copy, line int64) (claim extent.Claim, isDoubted bool) {
+	first, ok := model.FirstEntry(c)
+	hidesRecords := line > model.LocalStart(c) || p.Tiered()
 	if !ok || first.StartOffset >= line || !hidesRecords {
 		return claim, false
 	}
-	hidden := fileEpochs(c).EpochFor(line - 1)
-	isInLog := localStart(c) < line && line <= c.Log.LogEndOffset
+	hidden := model.FileEpochs(c).EpochFor(line - 1)
+	isInLog := model.LocalStart(c) < line && line <= c.Log.LogEndOffset
 	if (isInLog && !fitsBatches(c, line, hidden)) || p.isDeletedElsewhere(c, line, hidden) {
 		return claim, false
 	}
@@ -32,37 +33,37 @@ func (p *Partition) doubtLine(c *Copy, line int64) (claim extent.Claim, isDoubte
 		return claim, true
 	}
 	// Otherwise a deletion may have come while the files were copied.
-	isInOrder := isLineLagging(c) || !c.mayBeRunning()
+	isInOrder := isLineLagging(c) || !c.MayBeRunning()
 	return claim, isInOrder && p.isServedElsewhere(c, line, hidden)
 }
 
 // fitsBatches reports whether the batches below a line have the epoch that leader-epoch-checkpoint gives them, or are gone.
-func fitsBatches(c *Copy, line int64, hidden int32) bool {
+func fitsBatches(c *model.Copy, line int64, hidden int32) bool {
 	own := c.Log.Epochs().At(line - 1)
 	return own == hidden || own < 0
 }
 
 // isListedCurrent returns Extent.IsListedCurrent.
-func (p *Partition) isListedCurrent(c *Copy) bool {
+func (p partition) isListedCurrent(c *model.Copy) bool {
 	tiered, _ := p.isTiered(c)
 	return c.State.Served() && c.Log.Partition.LogDir.CleanShutdown && tiered == extent.Refuted
 }
 
 // isLineOlderThanEpoch reports whether a line was written before the leader of the records below it was elected.
-func (p *Partition) isLineOlderThanEpoch(c *Copy, hidden int32) bool {
-	written := c.timeOfCheckpoint(c.Log.Partition.LogDir.LogStarts)
+func (p partition) isLineOlderThanEpoch(c *model.Copy, hidden int32) bool {
+	written := c.TimeOfCheckpoint(c.Log.Partition.LogDir.LogStarts)
 	elected, found := lists.Find(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == hidden })
 	isDated := found && !elected.FromSnapshot && !written.IsZero()
-	return isDated && isLineLagging(c) && written.Add(CopySlack).UnixMilli() < elected.TimeMs
+	return isDated && isLineLagging(c) && written.Add(model.CopySlack).UnixMilli() < elected.TimeMs
 }
 
 // isDeletedElsewhere reports whether the running leader, or another replica with the same records, confirms a copy's line.
-func (p *Partition) isDeletedElsewhere(c *Copy, line int64, hidden int32) bool {
+func (p partition) isDeletedElsewhere(c *model.Copy, line int64, hidden int32) bool {
 	if leader := p.askedLeaderBeside(c); leader != nil && leader.Start >= line {
 		return true
 	}
-	return slices.ContainsFunc(p.witnesses(c), func(other *Copy) bool {
-		first, hasEntry := firstEntry(other)
+	return slices.ContainsFunc(p.Witnesses(c), func(other *model.Copy) bool {
+		first, hasEntry := model.FirstEntry(other)
 		hadRecords := other.Log.Epochs().Has(hidden) || (hasEntry && first.Epoch >= hidden && !other.Log.DivergesFrom(c.Log))
 		theirs, _ := checkpointedStart(other)
 		// After a crash, several followers can have the same outdated line.
@@ -72,19 +73,19 @@ func (p *Partition) isDeletedElsewhere(c *Copy, line int64, hidden int32) bool {
 }
 
 // isServedElsewhere reports whether the running leader or another replica serves the last record that a line hides.
-func (p *Partition) isServedElsewhere(c *Copy, line int64, hidden int32) bool {
+func (p partition) isServedElsewhere(c *model.Copy, line int64, hidden int32) bool {
 	if leader := p.askedLeaderBeside(c); leader != nil && leader.Has(hidden, line-1) {
 		return true
 	}
-	return slices.ContainsFunc(p.witnesses(c), func(other *Copy) bool {
+	return slices.ContainsFunc(p.Witnesses(c), func(other *model.Copy) bool {
 		return other.Log.LogStartOffset < line && other.Log.Epochs().At(line-1) == hidden
 	})
 }
 
 // askedLeaderBeside returns what the running cluster says about the log of the leader, or nil if that may be the copy itself.
-func (p *Partition) askedLeaderBeside(c *Copy) *restorecall.Log {
-	state := SurveyOf(p)
-	if state == nil || IsOtherTopic(p, state) || c.Broker.Is(state.Leader) {
+func (p partition) askedLeaderBeside(c *model.Copy) *restorecall.Log {
+	state := model.SurveyOf(p.Partition)
+	if state == nil || model.IsOtherTopic(p.Partition, state) || c.Broker.Is(state.Leader) {
 		return nil
 	}
 	return state.Log

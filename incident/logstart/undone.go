@@ -1,19 +1,21 @@
-package model
+package logstart
 
 import (
 	"slices"
 
 	"kafsck/broker/processes"
 	"kafsck/format/kraft"
+	"kafsck/incident/model"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
 )
 
 // UndoneDeletion returns the first offsets of a log, if a crash has undone their deletion. Only its leader-epoch-checkpoint
 // stays cut. Kafka serves those records again, but no remote one whose epoch it does not know.
-func UndoneDeletion(p *Partition, c *Copy) (offsets replica.Span, found bool) {
+func UndoneDeletion(of *model.Partition, c *model.Copy) (offsets replica.Span, found bool) {
+	p := partition{of}
 	x := c.Extent()
-	first, hasEntry := firstEntry(c)
+	first, hasEntry := model.FirstEntry(c)
 	if !hasEntry || !p.mayHaveUndone(c, x, first.StartOffset) {
 		return offsets, false
 	}
@@ -30,15 +32,15 @@ func UndoneDeletion(p *Partition, c *Copy) (offsets replica.Span, found bool) {
 }
 
 // mayHaveUndone reports whether the first entry of a copy's file can be a deletion that no repair and no leader brings back.
-func (p *Partition) mayHaveUndone(c *Copy, x extent.Extent, entry int64) bool {
+func (p partition) mayHaveUndone(c *model.Copy, x extent.Extent, entry int64) bool {
 	if x.Remote.IsProved() {
-		return c.mayBeRunning() // a stopped log gets its epochs from a repair
+		return c.MayBeRunning() // a stopped log gets its epochs from a repair
 	}
 	isExcused := x.DeletedBelow() > x.Loaded && !x.IsLineLost && !x.IsLineWrong()
 	if !isExcused || p.isRepartition() { // Kafka Streams repeats its deletions
 		return false
 	}
-	return !slices.ContainsFunc(p.ReadableLive(), func(other *Copy) bool {
+	return !slices.ContainsFunc(p.ReadableLive(), func(other *model.Copy) bool {
 		mayLead := other == p.Ruling.LeaderCopy || (p.Ruling.Leader == nil && other.Broker.In(p.Ruling.Eligible))
 		if other == c || !mayLead {
 			return false
@@ -51,25 +53,25 @@ func (p *Partition) mayHaveUndone(c *Copy, x extent.Extent, entry int64) bool {
 
 // leadsWithout reports whether a running follower has a deletion that its leader lacks. It can then only have had it from an
 // earlier leader.
-func (p *Partition) leadsWithout(follower *Copy, start int64) bool {
+func (p partition) leadsWithout(follower *model.Copy, start int64) bool {
 	leader := p.Ruling.LeaderCopy
-	return p.IsReadAfter(leader, follower) && follower.mayBeRunning() && p.latestStartOf(leader) < start
+	return p.isReadAfter(leader, follower) && follower.MayBeRunning() && p.latestStartOf(leader) < start
 }
 
 // wasCutBeforeRestart reports whether a copy's leader-epoch-checkpoint was last written when its broker took over a partition
 // without a leader, after a crash. Any deletion in that file is then from before its start, which has undone it. The first
 // checkpoint of the log starts shows that only half a minute later.
-func (p *Partition) wasCutBeforeRestart(c *Copy) bool {
-	written := c.timeOf(c.Log.Partition.EpochsFile)
+func (p partition) wasCutBeforeRestart(c *model.Copy) bool {
+	written := c.TimeOf(c.Log.Partition.EpochsFile)
 	latest := c.Log.Credible().Latest()
 	at := slices.IndexFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == latest })
 	if written.IsZero() || at < 1 || p.Changes[at-1].Leader >= 0 {
 		return false
 	}
-	if first, ok := firstEntry(c); ok && c.Log.Epochs().At(first.StartOffset-1) == latest { // the deleted records are from after that start
+	if first, ok := model.FirstEntry(c); ok && c.Log.Epochs().At(first.StartOffset-1) == latest { // the deleted records are from after that start
 		return false
 	}
-	isFromElection := c.Broker.Is(p.Changes[at].Leader) && written.Add(-CopySlack).UnixMilli() <= p.Changes[at].TimeMs
+	isFromElection := c.Broker.Is(p.Changes[at].Leader) && written.Add(-model.CopySlack).UnixMilli() <= p.Changes[at].TimeMs
 	hasCrashed := slices.ContainsFunc(p.Cluster.Runs[c.Broker.ID], processes.MayHaveRestartedUncleanly)
 	return isFromElection && hasCrashed
 }

@@ -1,4 +1,4 @@
-package model_test
+package logstart_test
 
 import (
 	"testing"

@@ -1,8 +1,9 @@
-package model
+package logstart
 
 import (
 	"slices"
 
+	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
@@ -11,32 +12,32 @@ import (
 // isEmptiedByStart reports whether a start has emptied the log starts and the recovery points of a copy's log directory.
 // A KRaft broker loads its logs only once it has registered. If it gives up earlier, LogManager.shutdown still writes both
 // files, and leaves the high watermarks alone.
-func (p *Partition) isEmptiedByStart(c *Copy) bool {
+func (p partition) isEmptiedByStart(c *model.Copy) bool {
 	dir := c.Log.Partition.LogDir
 	hasWatermarks := dir.HighWatermarks.ListsLogs()
 	if !hasWatermarks || !dir.RecoveryPoints.ListsNoLog() || !dir.LogStarts.ListsNoLog() {
 		return false
 	}
-	return dir.CleanShutdown || (!p.hasJustGotFirstLogs(c) && !c.isRunning())
+	return dir.CleanShutdown || (!p.hasJustGotFirstLogs(c) && !c.IsRunning())
 }
 
 // hasJustGotFirstLogs reports whether the checkpoints of a copy's broker may be from before it had any log.
-func (p *Partition) hasJustGotFirstLogs(c *Copy) bool {
+func (p partition) hasJustGotFirstLogs(c *model.Copy) bool {
 	dir := c.Log.Partition.LogDir
-	if written := c.timeOfCheckpoint(dir.RecoveryPoints); !written.IsZero() {
-		return c.timeOfCheckpoint(dir.HighWatermarks).After(written)
+	if written := c.TimeOfCheckpoint(dir.RecoveryPoints); !written.IsZero() {
+		return c.TimeOfCheckpoint(dir.HighWatermarks).After(written)
 	}
 	hasCreation := len(p.Changes) > 0 && !p.Changes[0].FromSnapshot
 	if !hasCreation || c.Disk == nil || c.Disk.Metadata == nil {
 		return false
 	}
 	sinceCreationMs := c.Disk.Metadata.EndTimeMs - p.Changes[0].TimeMs
-	return sinceCreationMs >= 0 && sinceCreationMs < c.timing().LogStarts().UsualMs
+	return sinceCreationMs >= 0 && sinceCreationMs < c.Timing().LogStarts().UsualMs
 }
 
 // wasLeftOutByStart reports whether a start has failed before it had loaded a copy's log. A broker with ZooKeeper then shuts
 // down, and writes the clean marker and the lines of the other logs. A complete shutdown writes a recovery point for every log.
-func wasLeftOutByStart(c *Copy) bool {
+func wasLeftOutByStart(c *model.Copy) bool {
 	if !c.State.Served() {
 		return false
 	}
@@ -48,15 +49,15 @@ func wasLeftOutByStart(c *Copy) bool {
 // unlistedDeletion returns a deletion that only a copy's leader-epoch-checkpoint shows, although a well-formed
 // log-start-offset-checkpoint was written later. Kafka leaves out a local log only if it starts at its first segment. So if the
 // entry would prove a deletion beside a damaged file, and no crash can have undone one, this log has lost its line.
-func (p *Partition) unlistedDeletion(c *Copy, x extent.Extent) extent.Claim {
+func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim {
 	isUnexplained := x.Latest.Offset > x.Loaded && !x.Latest.IsPossible()
 	hasLocalStart := !x.Remote.IsPossible() && !x.IsLineWrong()
 	if !isUnexplained || !hasLocalStart || !isLineCurrent(c, &x) {
 		return extent.Claim{}
 	}
 	x.IsLineLost = true
-	first, _ := firstEntry(c)
-	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.witnesses(c)}
+	first, _ := model.FirstEntry(c)
+	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.Witnesses(c)}
 	strength, why := e.judge()
 	switch {
 	case strength != extent.Proved:
@@ -70,7 +71,7 @@ func (p *Partition) unlistedDeletion(c *Copy, x extent.Extent) extent.Claim {
 
 // leftLine returns Extent.LeftLine. Kafka reads only the checkpoints of the disk on which it finds a log. A running broker
 // rewrites both files within a minute of a move of its own.
-func leftLine(c *Copy) int64 {
+func leftLine(c *model.Copy) int64 {
 	dir := c.Log.Partition
 	_, hasLine := lineOf(c)
 	isRunning := dir.LogDir.InUse() || c.Hot()
@@ -82,7 +83,7 @@ func leftLine(c *Copy) int64 {
 		if !found || line <= 0 || line > c.Log.LogEndOffset {
 			continue
 		}
-		first, hasEntry := firstEntry(c)
+		first, hasEntry := model.FirstEntry(c)
 		isOfThisLog := !hasEntry || first.StartOffset >= line
 		hasOwnLog := slices.ContainsFunc(disk.Partitions, func(other *logdir.Partition) bool { return other.Name() == dir.Name() })
 		if isOfThisLog && !hasOwnLog {
@@ -116,8 +117,8 @@ func (e *lateEntry) mayFollowStop() bool {
 func (e *lateEntry) hasStoppedAfter(change int) bool {
 	earliestMs, _ := e.c.Log.TimesAround(e.StartOffset)
 	_, latestMs := e.c.Log.TimesAround(e.StartOffset + 1)
-	marginMs := e.c.timing().FollowerLag().LongestMs
-	return slices.ContainsFunc(e.p.Cluster.Runs[e.c.Broker.ID], func(r Run) bool {
+	marginMs := e.c.Timing().FollowerLag().LongestMs
+	return slices.ContainsFunc(e.p.Cluster.Runs[e.c.Broker.ID], func(r model.Run) bool {
 		stop := r.Down
 		if r.Stopping.Recorded() {
 			stop = r.Stopping
