@@ -27,7 +27,7 @@ func replicaInput(dir *logdir.Partition, v Version) LoadInput {
 	d := dir.LogDir
 	in := LoadInput{Version: v, KeepStray: true, Clean: d.CleanShutdown}
 	in.RecoveryPoint, _ = dir.RecoveryPoint().Loaded()
-	in.LogStart, _ = d.LogStarts.Line(dir)
+	in.LogStart, _ = dir.LogStartLine().Loaded()
 	in.HighWatermark, _ = dir.HighWatermark().Loaded()
 	return in
 }

@@ -79,17 +79,20 @@ func (p *Partition) LogStartLine() Offset {
 }
 
 // LogStart bounds the log start by the small files alone, for a caller that reads no batch. A deletion cuts
-// leader-epoch-checkpoint first, but a lost one begins late too, and that of a tiered log early. The result is zero
-// for a directory without a segment.
+// leader-epoch-checkpoint first, but a lost one begins late too, and that of a tiered log early.
 func (p *Partition) LogStart() (start Bounds) {
 	first := slices.IndexFunc(p.Segments, (*Segment).HasCurrentLog)
 	if first < 0 {
-		return start
+		return Bounds{Possible: Unbounded}
 	}
 	start.Possible = max(p.Segments[first].BaseOffset, p.LogStartLine().Proved)
 	if p.Epochs != nil && len(p.Epochs.Entries) > 0 {
 		entry := p.Epochs.Entries[0].StartOffset
 		start = Bounds{min(start.Possible, entry), max(start.Possible, entry)}
+	}
+	isSwapping := slices.ContainsFunc(p.Segments, func(s *Segment) bool { return s.Suffix == Swap })
+	if p.State != Live || p.Collected != nil || isSwapping { // the listing does not show which segments a broker would load
+		start.Possible = Unbounded
 	}
 	return start
 }

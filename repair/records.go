@@ -8,7 +8,6 @@ import (
 	"kafsck/batch"
 	"kafsck/logdir"
 	"kafsck/repair/assemble"
-	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/segment"
 )
@@ -106,7 +105,7 @@ func (w *dirPlanner) promise() plan.Promise {
 	cut := w.epochs.Old.Loaded
 	if w.edited("leader-epoch-checkpoint") {
 		cut = w.lineage
-		if line, _ := epochfile.LogStart(w.dir); line >= 0 && line <= w.end && !w.setsLine(plan.LogStarts) {
+		if line, _ := w.dir.LogStartLine().Loaded(); w.copy.State.Served() && line >= 0 && line <= w.end && !w.setsLine(plan.LogStarts) {
 			cut = cut.TruncateFromEnd(w.end).TruncateFromStart(line)
 		}
 	}

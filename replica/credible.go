@@ -39,7 +39,7 @@ func (l *Log) checkpointedStart() (offset int64, ok bool) {
 	if !isServed || isOutline {
 		return 0, false
 	}
-	return l.Partition.LogDir.LogStarts.Line(l.Partition)
+	return l.Partition.LogStartLine().Loaded()
 }
 
 // ShownEpochs returns the leader epochs of the offsets [from, to), which may be damaged or missing, or nil unless the

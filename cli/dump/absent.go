@@ -64,9 +64,8 @@ func (o *Options) hasOtherRange() bool { return o.Positions.Given || o.Times.Giv
 
 // needsAnswer reports whether consumers may find no record at some of the offsets.
 func (o *Options) needsAnswer(dir *logdir.Partition, c *coverage) bool {
-	start, _ := dir.LogDir.LogStarts.Line(dir)
 	endsEarly := o.Offsets.Last < math.MaxInt64 && c.next <= o.Offsets.Last
-	startsLate := start > max(o.Offsets.First, 0)
+	startsLate := dir.LogStartLine().Proved > max(o.Offsets.First, 0)
 	isSwapping := slices.ContainsFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
 	mayLackSome := c.batches == 0 || c.hasGap || c.undecodable
 	return mayLackSome || isSwapping || endsEarly || startsLate

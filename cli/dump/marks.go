@@ -153,7 +153,7 @@ func (m *Marker) isInEveryReplica(offset int64, files []*LogFile) bool {
 			return isSameDir && f.Evidence == "" && isLiveSegment(f.Content)
 		}
 		if _, known := m.servedFrom[dir]; !known {
-			m.servedFrom[dir] = visibility.ServedFrom(dir)
+			m.servedFrom[dir] = dir.LogStart().Possible
 		}
 		if offset < m.servedFrom[dir] || !slices.ContainsFunc(files, isItsSegment) {
 			return false

@@ -67,8 +67,7 @@ func newLogEnd(p *logdir.Partition, e exposure, metadataMs int64) *logEnd {
 		l.LatestEpoch = new(epochs.Latest())
 		l.LatestFrom = new(epochs[len(epochs)-1].StartOffset)
 		if len(l.source) > 0 && epochs[0].StartOffset > l.source[0].BaseOffset {
-			line, _ := p.LogDir.LogStarts.Line(p)
-			l.Start = &bundle.LogStart{Epoch: epochs[0].Epoch, Offset: epochs[0].StartOffset, Line: line}
+			l.Start = &bundle.LogStart{Epoch: epochs[0].Epoch, Offset: epochs[0].StartOffset, Line: p.LogStartLine().Proved}
 		}
 	}
 	for _, s := range lists.Filter(l.source, func(s *logdir.Segment) bool { return s.Log.Size > 0 }) {

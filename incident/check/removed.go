@@ -18,8 +18,9 @@ func (v *view) oldestRemoved() []finding.Finding {
 		return nil
 	}
 	first, entry := l.Segments[0].BaseOffset, l.Checkpoint[0]
-	line, hasLine := dir.LogDir.LogStarts.Line(dir)
-	mayBeTiered := dir.LogDir.LogStarts == nil || (hasLine && v.s.Extent.Remote.IsPossible())
+	start := dir.LogStartLine()
+	line := start.Proved
+	mayBeTiered := start.File == nil || (start.IsListed() && v.s.Extent.Remote.IsPossible())
 	if mayBeTiered || max(entry.StartOffset, line) >= first {
 		return nil
 	}

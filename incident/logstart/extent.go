@@ -68,8 +68,7 @@ func lineOf(c *model.Copy) (offset int64, ok bool) {
 	if !c.State.Served() {
 		return 0, false
 	}
-	dir := c.Log.Partition
-	return dir.LogDir.LogStarts.Line(dir)
+	return c.Log.Partition.LogStartLine().Loaded()
 }
 
 // listedStart returns Extent.Listed.

@@ -79,7 +79,7 @@ func leftLine(c *model.Copy) int64 {
 		return 0
 	}
 	for _, disk := range dir.LogDir.Broker.Dirs {
-		line, found := disk.LogStarts.Line(dir)
+		line, found := disk.Named(dir.Topic, dir.Partition).LogStartLine().Loaded()
 		if !found || line <= 0 || line > c.Log.LogEndOffset {
 			continue
 		}

@@ -11,9 +11,9 @@ func (p *Partition) Served() visibility.Served {
 		s.LeaderMayGrow = leader.End != EndFinal
 		deciding = []*Copy{leader}
 	}
-	for _, c := range deciding {
+	for _, c := range deciding { // A follower learns the log start from its leader, so the highest one is the newest.
 		x := c.Extent()
-		s.HiddenBelow = max(s.HiddenBelow, x.HiddenBelow())
+		s.Start = max(s.Start, x.Loaded, x.HiddenBelow())
 		s.InDoubtBelow = max(s.InDoubtBelow, x.InDoubtBelow())
 	}
 	return s

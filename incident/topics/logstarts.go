@@ -34,7 +34,7 @@ func (s *logStarts) of(cl *model.Cluster, topic string, partition int32) (list [
 	// A consumer may have read from any replica, so the lowest log start counts.
 	dirs := s.liveDirs(clusterLog{cl, nameAndNumber{topic, partition}})
 	if len(dirs) > 0 {
-		dir := lists.MaxBy(dirs, func(d *logdir.Partition) int64 { return -storedStart(d) })
+		dir := lists.MaxBy(dirs, func(d *logdir.Partition) int64 { return -d.LogStart().Proved })
 		list = startsOnDisk(cl, dir)
 		if dir.HasTopicID {
 			topicID = dir.TopicID.String()
@@ -67,21 +67,10 @@ func (s *logStarts) liveDirs(log clusterLog) []*logdir.Partition {
 	return s.dirs[log]
 }
 
-// storedStart returns the log start on which the epoch file and the other files of a directory agree, or 0. They differ
-// if the epoch file was lost once, and with tiered storage.
-func storedStart(dir *logdir.Partition) int64 {
-	first := slices.IndexFunc(dir.Segments, (*logdir.Segment).HasCurrentLog)
-	if first < 0 || dir.Epochs == nil || len(dir.Epochs.Entries) == 0 {
-		return 0
-	}
-	checkpointed, _ := dir.LogDir.LogStarts.Line(dir)
-	return min(dir.Epochs.Entries[0].StartOffset, max(dir.Segments[first].BaseOffset, checkpointed))
-}
-
 // startsOnDisk dates the present log start. A broker rewrites the epoch file whenever it raises the log start
 // (LeaderEpochFileCache.truncateFromStartAsyncFlush), so the last rise is no later than that file.
 func startsOnDisk(cl *model.Cluster, dir *logdir.Partition) (list []logStart) {
-	start := storedStart(dir)
+	start := dir.LogStart().Proved
 	if start == 0 {
 		return nil
 	}

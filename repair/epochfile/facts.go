@@ -12,7 +12,6 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
-	"kafsck/logdir"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
 	"kafsck/replica/logread"
@@ -68,7 +67,7 @@ func newFacts(read *logread.Reader, p *model.Partition, c *model.Copy, useFile b
 		f.start = l.Segments[0].BaseOffset
 	}
 	x := c.Extent()
-	if v, ok := LogStart(l.Partition); ok {
+	if v, ok := l.Partition.LogStartLine().Loaded(); ok && c.State.Served() {
 		f.applyLogStart(v, x.Line.IsProved())
 	}
 	// An entry below the first segment would claim that segments have been removed by hand.
@@ -123,16 +122,6 @@ func (f *facts) endsAtStart() bool {
 	}
 	c := epoch.Load(f.file.Entries)
 	return len(c) == 1 && c[0].StartOffset == f.end && c[0].Epoch >= f.lineage.Rebuild().TruncateFromEnd(f.end).Latest()
-}
-
-// LogStart looks up the partition's line in log-start-offset-checkpoint, which lists a partition only when its log
-// start differs from its first segment, or when it is tiered. The line applies to the live directory, not to a future
-// directory beside it.
-func LogStart(p *logdir.Partition) (int64, bool) {
-	if p.State != logdir.Live && p.State != logdir.Future {
-		return 0, false
-	}
-	return p.LogDir.LogStarts.Line(p)
 }
 
 // applyDeletion moves the start to a deletion that only the old file or another replica records, if that is proved.

@@ -234,7 +234,7 @@ func (w *partitionBuilder) noteWideEnd() {
 func (w *partitionBuilder) chooseLogStart() {
 	o, x := &w.result, w.ref.Log
 	o.start = o.segments[0].Base
-	v, ok := epochfile.LogStart(x.Partition)
+	v, ok := x.Partition.LogStartLine().Loaded()
 	if x.LogStartSource == "epoch-file" {
 		v, ok = x.LogStartOffset, true
 	}

@@ -79,8 +79,7 @@ func ownSegments(dir *logdir.Partition) ([]*logdir.Segment, error) {
 
 func (l *Log) readCheckpoints() {
 	dir := l.dir
-	d := dir.LogDir
-	l.LogStart, _ = d.LogStarts.Line(dir)
+	l.LogStart, _ = dir.LogStartLine().Loaded()
 	l.HighWatermark, _ = dir.HighWatermark().Loaded()
 	l.CleanedTo = -1
 	if offset, found := dir.Cleaner().Loaded(); found {

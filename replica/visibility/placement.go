@@ -1,13 +1,10 @@
 package visibility
 
 import (
-	"cmp"
 	"math"
-	"slices"
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/replica/block"
 )
@@ -25,8 +22,8 @@ type Served struct {
 	LeaderMayGrow bool
 	// Replicas are all current replicas among the inputs.
 	Replicas []*replica.Log
-	// HiddenBelow and InDoubtBelow describe a deletion that is not checkpointed yet, as those of extent.Extent do.
-	HiddenBelow, InDoubtBelow int64
+	// Start is the first offset that consumers can fetch. They may get none below InDoubtBelow, if a deletion is not checkpointed yet.
+	Start, InDoubtBelow int64
 }
 
 // Record identifies a record across the copies of a partition.
@@ -63,40 +60,11 @@ func NewPlacement(log *replica.Log, served Served) *Placement {
 }
 
 // LogStart returns the first offset that consumers can fetch. It is that of log if no replica is among the inputs.
-func (s Served) LogStart(log *replica.Log) (start int64) {
-	start = s.HiddenBelow
-	if s.Leader != nil || len(s.Replicas) == 0 {
-		return max(start, logStartOf(cmp.Or(s.Leader, log)))
+func (s Served) LogStart(log *replica.Log) int64 {
+	if len(s.Replicas) == 0 {
+		return log.LogStartOffset
 	}
-	for _, l := range s.Replicas { // A follower learns the log start from its leader, so the highest one is the newest.
-		start = max(start, logStartOf(l))
-	}
-	return start
-}
-
-// logStartOf returns the first offset that a consumer can fetch. With tiered storage, that is before the first segment, and
-// only the checkpoint has it.
-func logStartOf(l *replica.Log) int64 {
-	if start, known := l.Partition.LogDir.LogStarts.Line(l.Partition); known && l.State.Served() && l.LogStartSource == "segment" {
-		return start
-	}
-	return l.LogStartOffset
-}
-
-// ServedFrom returns an offset that is not below the log start of a directory, without reading its log. It is the largest
-// int64 if the listing does not show which segments a broker would load.
-func ServedFrom(dir *logdir.Partition) int64 {
-	first := slices.IndexFunc(dir.Segments, (*logdir.Segment).HasCurrentLog)
-	isSwapping := slices.ContainsFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
-	isOrdinary := dir.State == logdir.Live && dir.Collected == nil && !isSwapping
-	if first < 0 || !isOrdinary {
-		return math.MaxInt64
-	}
-	start, _ := dir.LogDir.LogStarts.Line(dir)
-	if f := dir.Epochs; f != nil && len(f.Entries) > 0 { // a deletion cuts this file first
-		start = max(start, f.Entries[0].StartOffset)
-	}
-	return max(start, dir.Segments[first].BaseOffset)
+	return s.Start
 }
 
 // Of reports whether a record is below the log start, or else whether the leader lacks it. What cannot be read counts as

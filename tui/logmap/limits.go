@@ -29,7 +29,7 @@ func (e *Evidence) FindLimits(served visibility.Served) {
 		if offset, exists := dir.HighWatermark().Loaded(); exists && offset >= 0 {
 			l.Watermark = &offset
 		}
-		l.LogStart, _ = dir.LogDir.LogStarts.Line(dir)
+		l.LogStart, _ = dir.LogStartLine().Loaded()
 	}
 	if e.Analysed == nil || e.Dir.NamedFiles { // The marker of a transaction may be in a segment that was not named.
 		return

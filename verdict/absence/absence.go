@@ -86,7 +86,13 @@ func (s *Subject) Copy(c *model.Copy) *Copy {
 	x := &Copy{Subject: s, Log: c.Log, own: c, extent: c.Extent(), deletions: s.Deletions(), cleanedTo: -1}
 	x.losses = lists.Filter(s.AllLosses(), func(l model.Loss) bool { return verdict.LossClass(s.Partition, &l) >= verdict.MaybeLost })
 	x.awaitingStart = lists.Filter(s.AllLosses(), func(l model.Loss) bool { return c == s.Ruling.LeaderCopy && s.Pending(&l) })
-	x.LogStart = x.findLogStart()
+	x.LogStart = s.Served().LogStart(c.Log)
+	switch {
+	case c.State != replica.Live:
+		x.LogStart = c.Log.LogStartOffset
+	case x.mayBeginElsewhere() && x.extent.Listed.IsPossible() && !x.extent.Line.IsProved():
+		x.LogStart = min(x.LogStart, x.extent.Listed.Offset)
+	}
 	x.limits = []int64{x.LogStart}
 	for other := range s.ReadableCopies {
 		x.limits = append(x.limits, other.Log.LogStartOffset, other.Log.LogEndOffset)
@@ -114,26 +120,6 @@ func (s *Subject) Copy(c *model.Copy) *Copy {
 	}
 	x.limits = lists.Distinct(x.limits)
 	return x
-}
-
-// findLogStart corrects the log start for a checkpoint that is older than the last deletion of segments. Only with a
-// remote tier can the log start be below the first segment.
-func (x *Copy) findLogStart() int64 {
-	if x.own.State != replica.Live {
-		return x.Log.LogStartOffset
-	}
-	served := x.Served()
-	start := served.LogStart(x.Log)
-	if x.mayBeginElsewhere() {
-		if _, known := x.Log.Partition.LogDir.LogStarts.Line(x.Log.Partition); !known && x.extent.Listed.IsPossible() {
-			return min(start, x.extent.Listed.Offset)
-		}
-		return start
-	}
-	if served.Leader != nil {
-		return max(start, served.Leader.LogStartOffset)
-	}
-	return max(start, x.Log.LogStartOffset)
 }
 
 // mayBeginElsewhere reports whether earlier segments may be in remote storage, or may not have been copied. The epoch file
