@@ -108,8 +108,11 @@ func (f *CheckpointFile) ListsLogs() bool {
 }
 
 // ListsNoLog reports whether Kafka has written a checkpoint without a line. The receiver may be nil.
-func (f *CheckpointFile) ListsNoLog() bool {
-	return f != nil && f.Malformed == nil && len(f.Entries) == 0 && f.File.Size > 0
+func (f *CheckpointFile) ListsNoLog() bool { return f.IsWellFormed() && len(f.Entries) == 0 }
+
+// IsWellFormed reports whether a checkpoint has its header, and Kafka accepts it. The receiver may be nil.
+func (f *CheckpointFile) IsWellFormed() bool {
+	return f != nil && f.Malformed == nil && f.File.Size > 0
 }
 
 // offsetOf accepts a nil receiver.

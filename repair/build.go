@@ -213,6 +213,8 @@ type dirFacts struct {
 	// each of its offsets.
 	losses   []plan.PlanLoss
 	compared bool
+	// keepsDeletion is set if newStart rests on the word of the user.
+	keepsDeletion bool
 }
 
 // locatedFinding is a finding with the directory that it concerns.

@@ -50,6 +50,10 @@ func (w *dirPlanner) fixLogStart() {
 		dismiss(list)
 		return
 	}
+	if w.keepsDeletion() {
+		w.cutEpochsAtLine(list)
+		return
+	}
 	start := assemble.ChooseLogStart(w.p, w.copy, -1, w.end)
 	why := "the log starts at its first segment"
 	switch {
@@ -63,15 +67,18 @@ func (w *dirPlanner) fixLogStart() {
 	}
 	w.startAt(start.Offset)
 	a := plan.Action{Kind: plan.FixLine, Effects: start.Effects}
+	if w.extent.Undecided == line && start.Offset < line {
+		w.leaveToUser(&a, start.Offset)
+	}
 	w.setLine(&a, plan.LogStarts, start.Offset)
-	w.add(a, list, fmt.Sprintf("%s: sets %s to %d", plan.LogStarts, w.p.Name, start.Offset), why)
+	w.add(a, list, fmt.Sprintf("%s: sets %s to %d", plan.LogStarts, w.p.Name, start.Offset), why, a.Caution)
 }
 
 // lowerDifferingStart lets a log begin as early as the other replicas, as far as its segments reach. A client may have deleted
 // those records, so the user has to name the kind of action.
 func (w *dirPlanner) lowerDifferingStart() {
 	list := w.findingsIn(w.dir, finding.LogStartsDiffer)
-	isWanted := len(list) > 0 && slices.Contains(slices.Concat(w.Only, w.Confirm), string(plan.FixLine))
+	isWanted := len(list) > 0 && w.isWanted(plan.FixLine)
 	isFree := !w.setsLine(plan.LogStarts) && !w.edited("leader-epoch-checkpoint")
 	if !isWanted || !isFree || list[0].Unrepairable {
 		return

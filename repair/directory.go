@@ -50,6 +50,8 @@ type dirPlanner struct {
 	takesMarkers      bool        // the added batches may include transaction markers
 	// isPatched is set if the log gets its old batches from the leader, and isLeftAlone if that is damaged too.
 	isPatched, isLeftAlone bool
+	// earlierEpochs are those below an undecided first entry, which lineage lacks until decideFirstEntry.
+	earlierEpochs epoch.Cache
 }
 
 // begin sets the offsets of the unrepaired log, and records what the checkpoints of its log directory need.
@@ -80,6 +82,7 @@ func (w *dirPlanner) planActions() {
 	}
 	w.lineage = w.epochs.Cache()
 	w.begin()
+	w.holdBackEarlierEpochs()
 	w.compareWithSurvivor(w.facts)
 	for _, step := range w.steps() {
 		if !w.isLeftAlone {
@@ -134,7 +137,7 @@ func (w *dirPlanner) steps() []func() {
 			fromBatches = nil
 		}
 	}
-	return slices.Concat(ofSegments, []func(){w.rewriteEpochs}, fromBatches, ofOtherFiles)
+	return slices.Concat(ofSegments, []func(){w.rewriteEpochs, w.decideFirstEntry}, fromBatches, ofOtherFiles)
 }
 
 // add is addTo for this directory.

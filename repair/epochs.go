@@ -37,6 +37,12 @@ func (w *dirPlanner) rewriteEpochs() {
 	if !w.epochs.Changed && !w.extent.HasUncutEpochs() {
 		return
 	}
+	if w.extent.IsEntryUndecided() && slices.Equal(w.lineage.TruncateFromEnd(w.end), w.epochs.Old.Loaded) { // nothing else is wrong
+		if w.keepsDeletion() {
+			dismiss(list)
+		}
+		return
+	}
 	if slices.ContainsFunc(w.p.Findings, func(f finding.Finding) bool { return f.Code == finding.ZooKeeperOlder }) {
 		refuse(list, "ZooKeeper's data is older than the logs, so the broker would drop the later epochs again; correct that first (zookeeper-older)")
 		return

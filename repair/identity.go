@@ -105,7 +105,7 @@ func (b *builder) riskOfTopicID(dir *logdir.Partition, list []*locatedFinding) (
 	if !slices.ContainsFunc(b.findingsByDir[dir], isWarning) {
 		return "", true
 	}
-	if !slices.Contains(slices.Concat(b.Only, b.Confirm), string(plan.WritePartitionMeta)) {
+	if !b.isWanted(plan.WritePartitionMeta) {
 		dismiss(list)
 		return "", false
 	}

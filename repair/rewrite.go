@@ -77,7 +77,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 	}
 	emptied := b.findingsOfRoot(t, finding.LogStartFileMalformed)
 	for _, c := range offsetFiles {
-		list := b.findingsOfRoot(t, c.code)
+		list := lists.Without(b.findingsOfRoot(t, c.code), func(x *locatedFinding) bool { return x.answered })
 		if c.name == plan.RecoveryPoints && isEmptiedByStart {
 			list = emptied
 		}
@@ -104,6 +104,10 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 				a.Effects = append(a.Effects, plan.Effect{Kind: plan.RecordsReturn, Dir: assemble.DirName(dir), Unsure: true})
 			case f != nil && f.newStart != nil:
 				a.Effects = append(a.Effects, f.newStart.Effects...)
+				if f.keepsDeletion {
+					a.Kind = plan.KeepDeletion
+					a.Confirm = true
+				}
 				if offset > f.first {
 					starts.Addf("%s starts at %d", name, offset)
 				}
@@ -148,6 +152,9 @@ func (w *dirPlanner) chooseLogStart() {
 	entry := entryOf(w.t, plan.LogStarts, w.dir)
 	if w.extent.LeftLine > 0 {
 		entry = w.extent.LeftLine
+	}
+	if w.facts.keepsDeletion = w.keepsDeletion(); w.facts.keepsDeletion {
+		entry = w.extent.Undecided
 	}
 	start := assemble.ChooseLogStart(w.p, w.copy, entry, w.end)
 	if w.lowersStart && start.Offset > w.end {

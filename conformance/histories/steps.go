@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/decision"
 	"kafsck/internal/historytest"
 	"kafsck/internal/steps"
+	"kafsck/repair/plan"
 )
 
 // step is a line of the type "step". Its Text goes into the transcript, and tells one step from another, but decides nothing.
@@ -140,11 +141,17 @@ func (o *operator) answerAsOwner(s step) string {
 
 // answerOnDeletion returns the command for what the owners of the data know about a later log start, or "".
 func (o *operator) answerOnDeletion(s step) string {
-	if s.Finding.Code != finding.LogStartsDiffer {
+	isUndecided := s.offers(string(plan.KeepDeletion)) != ""
+	if s.Finding.Code != finding.LogStartsDiffer && !isUndecided {
 		return ""
 	}
 	isWanted := func(r historytest.Record) bool { return r.OnLeader && r.Offset < s.Finding.To && !r.Deleted }
-	if slices.ContainsFunc(o.history.Truth.Partition(s.Finding.Partition).Records, isWanted) {
+	switch isAnyWanted := slices.ContainsFunc(o.history.Truth.Partition(s.Finding.Partition).Records, isWanted); {
+	case isUndecided && isAnyWanted:
+		return s.Instead[1].Command
+	case isUndecided:
+		return s.offers(string(plan.KeepDeletion))
+	case isAnyWanted:
 		return cmp.Or(s.offers("--only"), s.offers("--confirm"))
 	}
 	return s.offers("--freed")

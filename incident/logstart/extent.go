@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/epoch"
 	"kafsck/incident/model"
 	"kafsck/logdir"
 	"kafsck/logdir/extent"
@@ -38,7 +39,7 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 	x.Line = p.judgeLine(c)
 	x.LeftLine = leftLine(c)
 	x.IsEmptiedByStart = c.State.Served() && p.isEmptiedByStart(c)
-	x.IsLineLost = x.IsEmptiedByStart || x.LeftLine > 0 || isLineLost(c) || wasLeftOutByStart(c)
+	x.IsLineLost = x.IsEmptiedByStart || x.LeftLine > 0 || isLineLost(c) || wasLeftOutByStart(c) || wasLeftOutByRepair(c)
 	x.Remote = p.remotePart(c)
 	line, _ := lineOf(c)
 	x.Loaded = max(x.Local, line)
@@ -60,7 +61,26 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 	isUndoneByStart := x.Effect == extent.InDoubt && !assumed.IsLineLost && !slices.ContainsFunc(p.ReadableLive(), (*model.Copy).MayBeRunning)
 	isUndone := x.Latest.IsPossible() && x.Effect == extent.Readable
 	x.NeedsDeletedEpochs = (isUndoneByStart || isUndone) && x.Remote.IsProved() && !x.HasRemotePart()
+	switch {
+	case x.Remote.IsProved() || x.HasRemotePart(): // without their epochs, consumers stop at uploaded records
+	case p.isLineUndecided(c, x):
+		x.Undecided = x.Line.Offset
+	case isEntryUndecided(c, x):
+		x.Undecided = x.Latest.Offset
+	}
 	return x
+}
+
+// isEntryUndecided reports whether a log has lost its line, and its first entry lies inside an epoch without proving a deletion.
+func isEntryUndecided(c *model.Copy, x extent.Extent) bool {
+	first, found := model.FirstEntry(c)
+	isUnproved := found && x.Latest.Strength == extent.Possible && x.Latest.Offset == first.StartOffset
+	return isUnproved && x.IsLineLost && isInsideEpoch(c, first)
+}
+
+// isInsideEpoch reports whether the record before an entry has the epoch of that entry.
+func isInsideEpoch(c *model.Copy, e epoch.Entry) bool {
+	return e.StartOffset <= c.Log.LogEndOffset && c.Log.Epochs().At(e.StartOffset-1) == e.Epoch
 }
 
 // lineOf returns a copy's line in log-start-offset-checkpoint, whatever it says.

@@ -1,7 +1,9 @@
 package logstart
 
 import (
+	"math/bits"
 	"slices"
+	"strconv"
 	"time"
 
 	"kafsck/broker/clusterstate"
@@ -126,6 +128,12 @@ func (e *lateEntry) judge() (extent.Strength, string) {
 	if other, found := lists.Find(e.others, e.hasLineAbove); found {
 		return extent.Proved, other.Broker.Label() + " has checkpointed the deletion"
 	}
+	if e.c.Log.Partition.LogStartLine().Is(e.StartOffset) {
+		return extent.Proved, "the damaged log-start-offset-checkpoint still has that line"
+	}
+	if e.p.isDeletedOnLeader(e.c, e.StartOffset) {
+		return extent.Proved, "the running leader has that deletion"
+	}
 	if why := e.refutation(); why != "" {
 		return extent.Refuted, why
 	}
@@ -148,6 +156,9 @@ func (e *lateEntry) hasLineAbove(other *model.Copy) bool {
 // refutation says why no deletion can have cut the file, or is "". Kafka deletes no records of a topic that is only
 // compacted, and a deletion reaches every in-sync replica that runs.
 func (e *lateEntry) refutation() string {
+	if e.p.isRefutedByLeader(e.c, e.StartOffset, e.c.Log.Epochs().At(e.StartOffset-1)) {
+		return "the running leader serves the records before it, and has not crashed since"
+	}
 	last := e.p.Metadata.Last()
 	if last == nil || e.p.Stale {
 		return ""
@@ -189,6 +200,9 @@ func (p partition) isOnlyCompacted() bool {
 
 // isProved reports whether no lost file would have been begun again at the entry.
 func (e *lateEntry) isProved() bool {
+	if e.isInsideBatch() && !e.mayBeDamaged() {
+		return true
+	}
 	if !e.x.IsLineLost {
 		return (e.cutsEpoch() && e.hasLed()) || (e.isShared() && !e.isContradicted())
 	}
@@ -203,6 +217,38 @@ func (e *lateEntry) isProved() bool {
 	isSuggested := e.hasLed() || isInFirstSegment
 	isSupported := isProvedByLeader || e.isShared() || (isSuggested && !e.mayFollowStop())
 	return isSupported && !e.isContradicted() && !e.p.isOnlyCompacted()
+}
+
+// isInsideBatch reports whether the entry follows the first offset of an intact batch of its epoch. Kafka begins a new file
+// only where a batch begins or the log ends.
+func (e *lateEntry) isInsideBatch() bool {
+	if !e.cutsEpoch() || e.c.Clipped {
+		return false
+	}
+	for b, err := range e.c.Log.Blocks(e.StartOffset, e.StartOffset+1) {
+		isIntact := err == nil && b.Whole() && !b.Summary // the comparison of the replicas reports a failed read
+		if isIntact && b.Base < e.StartOffset && e.StartOffset <= b.Last {
+			return true
+		}
+	}
+	return false
+}
+
+// mayBeDamaged reports whether other inputs contradict the entry, or one flipped bit turns the log's first offset into it.
+func (e *lateEntry) mayBeDamaged() bool {
+	isServed := e.isContradicted() || e.p.isServedByLeader(e.c, e.StartOffset, e.Epoch)
+	return isServed || e.p.isOnlyCompacted() || differInOneBit(e.StartOffset, e.x.Loaded)
+}
+
+// differInOneBit compares two offsets as a checkpoint has them.
+func differInOneBit(a, b int64) bool {
+	x := strconv.FormatInt(a, 10)
+	y := strconv.FormatInt(b, 10)
+	flipped := 0
+	for i := range min(len(x), len(y)) {
+		flipped += bits.OnesCount8(x[i] ^ y[i])
+	}
+	return len(x) == len(y) && flipped == 1
 }
 
 // mayBePending reports whether the entry may be a deletion that the next checkpoint would have shown.
@@ -334,7 +380,7 @@ func isLineCurrent(c *model.Copy, x *extent.Extent) bool {
 	}
 	epochs := c.TimeOf(c.Log.Partition.EpochsFile)
 	starts := c.TimeOfCheckpoint(dir.LogStarts)
-	if epochs.IsZero() || !starts.After(epochs.Add(model.CopySlack)) {
+	if epochs.IsZero() || !starts.After(epochs.Add(model.CopySlack)) || isNewerThanItsTime(c) {
 		return false
 	}
 	// A repair may have written the file while the broker was down.
@@ -355,5 +401,17 @@ func isLineLagging(c *model.Copy) bool {
 	}
 	epochs := c.TimeOf(c.Log.Partition.EpochsFile)
 	ranUntil := c.TimeOfCheckpoint(dir.HighWatermarks).Add(c.Timing().Watermarks().Usual())
-	return !epochs.Before(starts) && !epochs.After(ranUntil)
+	return (!epochs.Before(starts) && !epochs.After(ranUntil)) || isNewerThanItsTime(c)
+}
+
+// isNewerThanItsTime reports whether the leader-epoch-checkpoint of a running broker is dated before a record that it deletes.
+// rsync takes the time of a file when it lists it, and the content later.
+func isNewerThanItsTime(c *model.Copy) bool {
+	first, found := model.FirstEntry(c)
+	written := c.TimeOf(c.Log.Partition.EpochsFile)
+	isDeletion := found && first.StartOffset > model.LocalStart(c)
+	if !isDeletion || written.IsZero() || !c.MayBeRunning() {
+		return false
+	}
+	return newestBelowMs(c, first.StartOffset) > written.Add(model.CopySlack).UnixMilli()
 }

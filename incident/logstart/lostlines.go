@@ -46,26 +46,46 @@ func wasLeftOutByStart(c *model.Copy) bool {
 	return dir.LogDir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
 }
 
-// unlistedDeletion returns a deletion that only a copy's leader-epoch-checkpoint shows, although a well-formed
-// log-start-offset-checkpoint was written later. Kafka leaves out a local log only if it starts at its first segment. So if the
-// entry would prove a deletion beside a damaged file, and no crash can have undone one, this log has lost its line.
+// wasLeftOutByRepair reports whether log-start-offset-checkpoint was written after its broker had stopped, and has no line for a
+// first entry inside an epoch. A repair leaves that while the deletion is undecided.
+func wasLeftOutByRepair(c *model.Copy) bool {
+	dir := c.Log.Partition
+	first, found := model.FirstEntry(c)
+	ranUntil := c.TimeOfCheckpoint(dir.LogDir.HighWatermarks)
+	if !found || ranUntil.IsZero() || !c.State.Served() {
+		return false
+	}
+	isLater := c.TimeOfCheckpoint(dir.LogDir.LogStarts).After(ranUntil.Add(c.Timing().LogStarts().Usual()))
+	return isLater && dir.LogStartLine().IsLeftOut() && isInsideEpoch(c, first)
+}
+
+// unlistedDeletion returns a deletion that a well-formed log-start-offset-checkpoint lacks, although it was written later than
+// the copy's leader-epoch-checkpoint. Kafka leaves out a local log only if it starts at its first segment. So if no crash can
+// have undone a deletion, this log has lost its line, or else its epoch file.
 func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim {
-	isUnexplained := x.Latest.Offset > x.Loaded && !x.Latest.IsPossible()
 	hasLocalStart := !x.Remote.IsPossible() && !x.IsLineWrong()
-	if !isUnexplained || !hasLocalStart || !isLineCurrent(c, &x) {
+	if x.Latest.Offset <= x.Loaded || !hasLocalStart || !isLineCurrent(c, &x) {
 		return extent.Claim{}
+	}
+	if x.Latest.IsPossible() {
+		isExplained := !c.Log.Partition.LogDir.CleanShutdown || p.mayHaveCrashed(c.Broker.ID)
+		if isExplained || !x.Latest.IsProved() {
+			return extent.Claim{}
+		}
+		return x.Latest
 	}
 	x.IsLineLost = true
 	first, _ := model.FirstEntry(c)
 	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.Witnesses(c)}
 	strength, why := e.judge()
+	// A follower's new epoch file can look like a deletion, and here no other damage makes one the likelier cause.
+	isCertain := e.hasLed() || e.isShared() || e.isInsideBatch()
 	switch {
-	case strength != extent.Proved:
-		return extent.Claim{}
-	case e.hasLed() || e.isShared():
+	case strength == extent.Proved && isCertain:
 		return extent.Claim{Offset: first.StartOffset, Strength: extent.Proved, Why: why}
+	case strength == extent.Refuted, !e.cutsEpoch(), e.isContradicted(), p.isOnlyCompacted():
+		return extent.Claim{}
 	}
-	// A follower's new epoch file can look the same, and here no other damage makes a deletion the likelier cause.
 	return extent.Claim{Offset: first.StartOffset, Strength: extent.Possible, Why: "leader-epoch-checkpoint begins there"}
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kafsck/format/kraft"
-	"kafsck/format/restorecall"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir/extent"
@@ -37,6 +36,17 @@ func (p partition) doubtLine(c *model.Copy, line int64) (claim extent.Claim, isD
 	return claim, isInOrder && p.isServedElsewhere(c, line, hidden)
 }
 
+// isLineUndecided reports whether a doubted line is contradicted by the copy's own epoch file alone. Since Kafka 3.8, that
+// file is written by a scheduler which a shutdown stops before the fetchers, so it can miss a last deletion.
+func (p partition) isLineUndecided(c *model.Copy, x extent.Extent) bool {
+	line := x.Line.Offset
+	if x.Line.Strength != extent.Possible || line > x.End {
+		return false
+	}
+	hidden := model.FileEpochs(c).EpochFor(line - 1)
+	return !p.isRefutedByLeader(c, line, hidden) && !p.isServedByWitness(c, line, hidden)
+}
+
 // fitsBatches reports whether the batches below a line have the epoch that leader-epoch-checkpoint gives them, or are gone.
 func fitsBatches(c *model.Copy, line int64, hidden int32) bool {
 	own := c.Log.Epochs().At(line - 1)
@@ -59,7 +69,7 @@ func (p partition) isLineOlderThanEpoch(c *model.Copy, hidden int32) bool {
 
 // isDeletedElsewhere reports whether the running leader, or another replica with the same records, confirms a copy's line.
 func (p partition) isDeletedElsewhere(c *model.Copy, line int64, hidden int32) bool {
-	if leader := p.askedLeaderBeside(c); leader != nil && leader.Start >= line {
+	if p.isDeletedOnLeader(c, line) {
 		return true
 	}
 	return slices.ContainsFunc(p.Witnesses(c), func(other *model.Copy) bool {
@@ -74,19 +84,14 @@ func (p partition) isDeletedElsewhere(c *model.Copy, line int64, hidden int32) b
 
 // isServedElsewhere reports whether the running leader or another replica serves the last record that a line hides.
 func (p partition) isServedElsewhere(c *model.Copy, line int64, hidden int32) bool {
-	if leader := p.askedLeaderBeside(c); leader != nil && leader.Has(hidden, line-1) {
+	if p.isServedByLeader(c, line, hidden) {
 		return true
 	}
+	return p.isServedByWitness(c, line, hidden)
+}
+
+func (p partition) isServedByWitness(c *model.Copy, line int64, hidden int32) bool {
 	return slices.ContainsFunc(p.Witnesses(c), func(other *model.Copy) bool {
 		return other.Log.LogStartOffset < line && other.Log.Epochs().At(line-1) == hidden
 	})
-}
-
-// askedLeaderBeside returns what the running cluster says about the log of the leader, or nil if that may be the copy itself.
-func (p partition) askedLeaderBeside(c *model.Copy) *restorecall.Log {
-	state := model.SurveyOf(p.Partition)
-	if state == nil || model.IsOtherTopic(p.Partition, state) || c.Broker.Is(state.Leader) {
-		return nil
-	}
-	return state.Log
 }

@@ -38,7 +38,8 @@ type Extent struct {
 	// Listed is the offset of the first entry of leader-epoch-checkpoint. It is Possible unless there is none, the file is
 	// malformed, or intact batches contradict that entry.
 	Listed Claim
-	// IsListedCurrent is set for an untiered log after a clean stop. That file then shows every deletion, whereas it can lag after a crash.
+	// IsListedCurrent is set for an untiered log after a clean stop. That file then lacks at most a deletion during
+	// the shutdown, whereas it can lag after any crash.
 	IsListedCurrent bool
 	// Recorded is where the log begins according to that file. Retention cuts it together with the log, so this is below Local
 	// only if earlier segments are elsewhere, or if something other than Kafka has removed them.
@@ -61,6 +62,9 @@ type Extent struct {
 	Latest Claim
 	// Effect says whether consumers get the records between Loaded and Latest.
 	Effect Effect
+	// Undecided is the offset below which either the line or a first entry inside an epoch shows a deletion, while the other file
+	// lacks it, and no input proves which of them is right. Otherwise it is 0.
+	Undecided int64
 	// NeedsDeletedEpochs is set for a tiered log whose last or next start undoes Latest. Consumers stop at an uploaded record whose
 	// epoch the broker does not know.
 	NeedsDeletedEpochs bool
@@ -87,6 +91,9 @@ func (x Extent) HasRemotePart() bool { return x.Remote.IsPossible() && x.Remote.
 
 // IsLineWrong reports whether the copy has a line that cannot be its log start. Latest then says what the other files show.
 func (x Extent) IsLineWrong() bool { return !x.Line.IsProved() && x.Line.Offset != 0 }
+
+// IsEntryUndecided reports whether it is leader-epoch-checkpoint that shows the Undecided deletion.
+func (x Extent) IsEntryUndecided() bool { return x.Undecided > 0 && x.Undecided != x.Line.Offset }
 
 // ListsBelowLine reports whether leader-epoch-checkpoint begins among the records that the line hides. A deletion cuts that file first.
 func (x Extent) ListsBelowLine() bool {

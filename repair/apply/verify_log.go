@@ -35,7 +35,8 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		line, hasLine := before.Lookup(d.Topic, d.Partition)
 		isInDoubt := isLost(r, before) || before.EndsInDigit || (hasLine && line < 0)
 		isEmptied := !hasLine && file.action != nil && file.action.Kind == plan.RewriteOffsets
-		if to > from && (isInDoubt || isEmptied) {
+		isChosen := file.action != nil && file.action.Kind == plan.KeepDeletion
+		if to > from && (isInDoubt || isEmptied || isChosen) {
 			from = max(from, x.provedStart(r, g.dir, file))
 		}
 		loses := x.l.loses(r, g.dir)
@@ -72,7 +73,7 @@ func isLost(r *root, starts *checkpoint.OffsetFile) bool {
 // replicas show the start, and the promise for the new epoch file has to name it.
 func (x *run) provedStart(r *root, dir string, starts *target) int64 {
 	start := firstEpochStart(r, dir)
-	if start > 0 || starts.action == nil || starts.action.Kind != plan.RewriteOffsets {
+	if start > 0 || starts.action == nil || (starts.action.Kind != plan.RewriteOffsets && starts.action.Kind != plan.KeepDeletion) {
 		return start
 	}
 	if p := x.l.promiseOf(r, dir); p != nil && x.writesEpochs(r, p.Partition) {

@@ -41,6 +41,7 @@ var wordings = map[plan.Kind]wording{
 
 	plan.FixLine:             {"%s; other lines are unchanged", ""},
 	plan.RewriteOffsets:      {"writes %s", "only lines that fit their logs are kept"},
+	plan.KeepDeletion:        {"writes %s", "you have decided that a client had deleted the records below that start"},
 	plan.LowerRecovery:       {"makes the next start scan all of %s", "without the clean shutdown marker, the start also scans the last segment of every other log in the directory"},
 	plan.WritePartitionMeta:  {"partition.metadata with topic id %s", ""},
 	plan.WriteMetaProperties: {"meta.properties with %s", ""},

@@ -142,20 +142,10 @@ func (f *facts) applyDeletion(x extent.Extent) {
 	if cut := f.lineage.Rebuild().TruncateFromStart(first.StartOffset); len(cut) == 0 || cut[0] != first {
 		return
 	}
-	if x.Latest.IsProved() || f.isInsideBatch(first.StartOffset) {
+	if x.Latest.IsProved() {
 		f.start = first.StartOffset
 		f.startSource = "the old file, which a deletion of records has cut there"
 	}
-}
-
-// isInsideBatch reports whether an offset follows the first one of an intact batch. Only a deletion puts an entry there.
-func (f *facts) isInsideBatch(offset int64) bool {
-	for b := range f.Blocks(f.log, offset, offset+1) {
-		if b.Whole() && b.Base < offset && offset <= b.Last {
-			return true
-		}
-	}
-	return false
 }
 
 // load returns the epoch cache that Kafka holds after loading these entries with this log. LogLoader.load truncates it

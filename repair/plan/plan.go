@@ -137,6 +137,7 @@ const (
 	Extend              Kind = "extend"              // adds what the longest copy has, after a crash of all in-sync replicas
 	Reorder             Kind = "reorder-batches"     // reorders adjacent batches that were swapped
 	SplitSegment        Kind = "split-segment"       // splits a segment whose offsets do not fit its index
+	KeepDeletion        Kind = "keep-deletion"       // both checkpoints of a log get a deletion that only one of them shows
 	FixLine             Kind = "fix-checkpoint-line" // one line of an offset checkpoint, the others kept
 	RewriteOffsets      Kind = "rewrite-checkpoint"  // rebuilds an unreadable offset checkpoint from the partitions
 	WritePartitionMeta  Kind = "write-partition-metadata"

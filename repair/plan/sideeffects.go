@@ -80,3 +80,10 @@ func (a *Action) EffectsSaid() []string {
 	}
 	return said
 }
+
+// UndoesDeletion reports whether an action serves records again of which no input shows whether a client had deleted them.
+// KeepDeletion is the other remedy.
+func (a *Action) UndoesDeletion() bool {
+	isOfStart := a.Kind == RewriteEpochs || (a.Kind == FixLine && !slices.Contains(a.Findings, "log-starts-differ"))
+	return isOfStart && a.Confirm && a.HasEffect(RecordsReturn)
+}

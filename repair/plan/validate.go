@@ -169,7 +169,7 @@ func (v *validator) hasRoot(root int) bool { return root >= 0 && root < len(v.Ro
 // input returns the entry of a file among the plan's inputs, or nil.
 func (v *validator) input(root int, file string) *PlanInput { return v.files[At(root, file)] }
 
-var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Extend, Reorder, SplitSegment, FixLine, RewriteOffsets,
+var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Extend, Reorder, SplitSegment, FixLine, RewriteOffsets, KeepDeletion,
 	WritePartitionMeta, WriteMetaProperties, WriteQuorumState, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, Refetch, SalvageLog, WriteDirectory, RestoreMetadata, Adopt, RebuildMetadata}
 
 func (v *validator) checkActions() error {

@@ -141,7 +141,7 @@ func (c *Corrector) lastBatchHasWrongBase(b *block.Block, prevEnd, expectedEnd i
 	}
 	// A follower truncated inside a batch, which removed all of it, and then fetched from the offset that it had asked for.
 	endsAtCheckpoint := b.WrittenBase > prevEnd && c.checkpointAt(b.Next()) && !c.checkpointAt(expectedEnd)
-	if endsAtCheckpoint || inCheckpoint(c.Checkpoint, b.WrittenEpoch, b.WrittenBase) {
+	if endsAtCheckpoint || c.followsCleanedGap(b, prevEnd, expectedEnd) || inCheckpoint(c.Checkpoint, b.WrittenEpoch, b.WrittenBase) {
 		return false
 	}
 	checkpointExpectsNoGap := b.WrittenBase > prevEnd && c.checkpointAt(expectedEnd) && !c.checkpointAt(b.Next())
@@ -178,4 +178,14 @@ func (c *Corrector) checkpointAt(offset int64) bool {
 func (c *Corrector) checkpointIn(from, to int64) bool {
 	inRange := func(offset *int64) bool { return offset != nil && from <= *offset && *offset < to }
 	return inRange(c.HighWatermark) || inRange(c.RecoveryPoint)
+}
+
+// followsCleanedGap reports whether the cleaner explains the gap before the last batch of a log. Either it has passed the
+// batch, or the files of the next segment, whose .log is gone, confirm where the batch ends.
+func (c *Corrector) followsCleanedGap(b *block.Block, prevEnd, expectedEnd int64) bool {
+	if c.Partition == nil || b.WrittenBase < prevEnd {
+		return false
+	}
+	namesFile := func(offset int64) bool { return len(logdir.SegmentsAt(c.Partition.Segments, offset)) > 0 }
+	return !namesFile(expectedEnd) && (c.isCleaned(b) || namesFile(b.Next()))
 }

@@ -151,6 +151,8 @@ func (x *InPlace) Steps(waiting []*plan.Action) steps.List {
 	case x.Online.Kept.WasTried && r.hasOnlyCopies():
 		r.exportLost()
 	case len(waiting) == 0 && len(r.judgement().HeldByMarker()) > 0 && r.holdForCluster():
+	case onlyUndoDeletions(waiting):
+		r.chooseDeletion(waiting, x.Repeat("--yes", "--confirm", kindsOf(waiting)), x.Repeat("--yes", "--confirm", string(plan.KeepDeletion)))
 	case len(waiting) > 0 || x.WaitsToKeep:
 		x.askToApply(r, waiting)
 	case x.Done != nil && x.Done.Plan.Quorum != nil:
@@ -217,7 +219,7 @@ func (x *InPlace) askToApply(r *runbook, waiting []*plan.Action) {
 	text := "Review the plan, and apply it."
 	confirmed := lists.Filter(waiting, func(a *plan.Action) bool { return a.Confirmed })
 	if len(waiting) > 0 && !slices.ContainsFunc(waiting, (*plan.Action).Carried) {
-		confirmed = waiting
+		confirmed = lists.Without(waiting, (*plan.Action).UndoesDeletion)
 		text = "Review the " + words.Plural(len(waiting), "action that needs", "actions that need") + " confirmation. If you accept the consequences, run this."
 		if r.Case.Seen.WithoutMetadata && !r.Metadata.Journal && !r.hasAnswer() {
 			text += " If there are other replicas, give them to kafsck instead, because they may have the records."

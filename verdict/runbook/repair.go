@@ -179,6 +179,8 @@ func (r *runbook) applyPlanned() {
 		r.plan(p.Flags)
 	case len(p.Patches) > 0:
 		r.list = append(r.list, slices.Concat(patchSteps(p.PatchDir, p.Patches), afterRepair(&plan.Done{Plan: p.Plan}, true))...)
+	case onlyUndoDeletions(slices.Collect(lists.Pointers(p.Plan.Actions))):
+		r.chooseDeletionInPlan()
 	case r.endOnRepeatedPlan():
 	default:
 		r.list = append(r.list, r.applyStep())
@@ -242,7 +244,7 @@ func (r *runbook) applyStep() steps.Step {
 	if unconfirmed < len(p.Actions) {
 		confirmed = slices.DeleteFunc(confirmed, func(a *plan.Action) bool { return a.Kind != plan.Extend && (a.Kind != plan.Truncate || !saved) })
 	}
-	confirmed = slices.DeleteFunc(confirmed, isSpared)
+	confirmed = slices.DeleteFunc(confirmed, func(a *plan.Action) bool { return isSpared(a) || a.UndoesDeletion() })
 	skipped := unconfirmed - len(confirmed)
 	var confirm []string
 	for _, a := range confirmed {

@@ -2,9 +2,11 @@ package runbook
 
 import (
 	"slices"
+	"strings"
 
 	"kafsck/broker/kafkacmd"
 	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/task"
 	"kafsck/internal/words"
@@ -59,4 +61,44 @@ func (r *runbook) lowerStart(f *finding.Finding) steps.Alternative {
 	}
 	flags := slices.Concat([]string{"--only", string(plan.FixLine), "--out", r.Out(planFile)}, r.progressFlags())
 	return r.alternative("If not, plan a lower start for the stopped broker:", task.Plan, flags...)
+}
+
+// onlyUndoDeletions reports whether some actions are left, and each waits for the user's word on a deletion of records.
+func onlyUndoDeletions(actions []*plan.Action) bool {
+	return len(actions) > 0 && !slices.ContainsFunc(actions, func(a *plan.Action) bool { return a.Carried() || !a.UndoesDeletion() })
+}
+
+func kindsOf(actions []*plan.Action) string {
+	var kinds []string
+	for _, a := range actions {
+		kinds = append(kinds, string(a.Kind))
+	}
+	return strings.Join(lists.Distinct(kinds), ",")
+}
+
+// chooseDeletionInPlan is chooseDeletion for a plan file.
+func (r *runbook) chooseDeletionInPlan() {
+	waiting := r.Planned.Plan.Unconfirmed()
+	again := func(kinds string) string {
+		return r.alternative("", task.Plan, slices.Concat([]string{"--only", kinds, "--out", r.Out(planFile)}, r.progressFlags())...).Command
+	}
+	r.chooseDeletion(waiting, again(kindsOf(waiting)), again(string(plan.KeepDeletion)))
+}
+
+// chooseDeletion offers both remedies for the logs whose two checkpoints disagree on a deletion of records.
+func (r *runbook) chooseDeletion(waiting []*plan.Action, undo, keep string) {
+	const named = 5
+	var ranges []string
+	for _, a := range waiting {
+		ranges = lists.AppendNew(ranges, words.Offsets(a.Effects[0].From, a.Effects[0].To)+" of "+a.Partition)
+	}
+	brokers := brokersOf(r.Planned.Plan, (*plan.Action).UndoesDeletion)
+	s := r.add(steps.Manual, "choose the log start", brokers, "Find out whether a client had deleted %s. The earliest offset on the other replicas shows that.%s",
+		words.Few(ranges, named), words.When(len(ranges) > 1, " If the answer differs between partitions, add --partition."))
+	first := waiting[0]
+	s.Finding = &steps.Finding{Code: string(finding.LogStartFileMalformed), Partition: first.Partition, From: new(first.Effects[0].From), To: new(first.Effects[0].To)}
+	if first.Kind == plan.FixLine {
+		s.Finding.Code = string(finding.LogStartOutdated)
+	}
+	s.Instead = []steps.Alternative{{Text: "If so, keep that deletion:", Command: keep}, {Text: "If not, let consumers read those records:", Command: undo}}
 }

@@ -1,0 +1,73 @@
+package repair
+
+import (
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
+	"kafsck/internal/words"
+	"kafsck/repair/assemble"
+	"kafsck/repair/plan"
+)
+
+// One of a log's two checkpoints can show a deletion of records that the other lacks. If no input decides between them, each
+// remedy can do harm, so the user chooses. The plan has the one that serves those records again, unless the user names the other.
+
+// isWanted reports whether the user has named a kind of action that is planned only on request.
+func (b *builder) isWanted(kind plan.Kind) bool {
+	return slices.Contains(b.Only, string(kind)) || slices.Contains(b.Confirm, string(kind))
+}
+
+// keepsDeletion reports whether the user has decided that the log's undecided deletion has happened.
+func (w *dirPlanner) keepsDeletion() bool {
+	return w.extent.Undecided > 0 && !w.isUnchecked && w.isWanted(plan.KeepDeletion)
+}
+
+// holdBackEarlierEpochs takes the epochs below an undecided first entry out of the file that the other actions write.
+func (w *dirPlanner) holdBackEarlierEpochs() {
+	if x := w.extent; x.IsEntryUndecided() {
+		w.earlierEpochs = w.lineage.TruncateFromEnd(x.Undecided)
+		w.lineage = w.lineage.TruncateFromStart(x.Undecided)
+	}
+}
+
+// decideFirstEntry plans the remedy for an undecided first entry. The line that keeps the deletion comes from chooseLogStart.
+func (w *dirPlanner) decideFirstEntry() {
+	if len(w.earlierEpochs) == 0 {
+		return
+	}
+	isOpen := func(x *locatedFinding) bool { return !x.answered && x.Severity > finding.Note }
+	list := lists.Filter(w.findingsIn(w.dir, append(slices.Clip(epochCodes), finding.LogStartFileMalformed)...), isOpen)
+	if w.keepsDeletion() || len(list) == 0 {
+		return
+	}
+	if !w.dir.LogDir.LogStarts.IsWellFormed() { // otherwise a new file would have the same lines
+		list = lists.Without(list, func(x *locatedFinding) bool { return x.Code == finding.LogStartFileMalformed })
+	}
+	w.lineage = epoch.Load(slices.Concat(w.earlierEpochs, w.lineage)).TruncateFromEnd(w.end + 1)
+	name := assemble.DirName(w.dir)
+	a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(name, w.lineage)}}
+	if earlier := w.actionEditing("leader-epoch-checkpoint"); earlier != nil {
+		a.After = []string{earlier.ID}
+	}
+	w.leaveToUser(&a, w.extent.Loaded)
+	w.add(a, list, describeEpochs(w.lineage), a.Caution)
+}
+
+// leaveToUser makes an action that undoes an undecided deletion wait for its confirmation, and name the other remedy.
+func (w *dirPlanner) leaveToUser(a *plan.Action, from int64) {
+	to := min(w.extent.Undecided, w.end)
+	a.Confirm = true
+	a.Effects = []plan.Effect{{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), From: from, To: to}}
+	a.Caution = "no input shows whether a client had deleted " + words.Offsets(from, to) + ". If so, choose " + string(plan.KeepDeletion) + " instead"
+}
+
+// cutEpochsAtLine keeps a deletion that only log-start-offset-checkpoint shows.
+func (w *dirPlanner) cutEpochsAtLine(repairs []*locatedFinding) {
+	line := w.extent.Undecided
+	w.lineage = w.lineage.TruncateFromStart(line)
+	w.startAt(line)
+	a := plan.Action{Kind: plan.KeepDeletion, Confirm: true, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
+	w.add(a, repairs, "leader-epoch-checkpoint with "+describeEpochs(w.lineage))
+}
