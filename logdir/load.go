@@ -39,7 +39,7 @@ func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
 	}
 	switch {
 	case e.err != nil && e.link && refusedLink(e.err):
-		file.Err = notFollowed(e.err)
+		file.Err = e.linkError()
 	case e.err != nil:
 		file.Err = plainError(e.err)
 	}
@@ -62,6 +62,9 @@ func (d *discovery) refuseOdd(file *File) {
 		return
 	}
 	file.Err = fmt.Errorf("%w (%s)", rofs.ErrNotRegular, typeName(file.Mode))
+	if file.Mode.IsDir() && isCheckpointName(file.Name) {
+		file.Err = inPlaceOfCheckpoint{file.Err}
+	}
 	d.fail(file.Path, file.Err)
 }
 

@@ -137,7 +137,7 @@ func (d *discovery) report(f *folder) {
 		}
 		err := e.err
 		if e.link && refusedLink(err) {
-			err = notFollowed(err)
+			err = e.linkError()
 		}
 		d.fail(f.shownOf(e.name), err)
 	}

@@ -311,7 +311,7 @@ func (b *builder) planPartition(p *model.Partition) {
 	defer b.refuseSkippedDamage(p)
 	first := len(b.Plan.Actions)
 	for _, c := range p.Copies {
-		if !c.Readable() || !epochfile.Regenerates(c) || epochfile.FileDenied(c) {
+		if !c.Readable() || !epochfile.Regenerates(c) || epochfile.FileDenied(c) || c.Log.Partition.EpochsFile.IsInPlaceOfCheckpoint() {
 			continue
 		}
 		dir := c.Log.Partition

@@ -60,7 +60,7 @@ func (w *dirPlanner) leaveToUser(a *plan.Action, from int64) {
 	to := min(w.extent.Undecided, w.end)
 	a.Confirm = true
 	a.Effects = []plan.Effect{{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), From: from, To: to}}
-	a.Caution = "no input shows whether a client had deleted " + words.Offsets(from, to) + ". If so, choose " + string(plan.KeepDeletion) + " instead"
+	a.Caution = "if a client had deleted " + words.Offsets(from, to) + ", choose " + string(plan.KeepDeletion) + " instead"
 }
 
 // cutEpochsAtLine keeps a deletion that only log-start-offset-checkpoint shows.

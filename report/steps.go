@@ -1,6 +1,8 @@
 package report
 
 import (
+	"strings"
+
 	"kafsck/internal/decision"
 	"kafsck/internal/steps"
 )
@@ -34,7 +36,7 @@ func (j *JSON) Steps(list steps.List) {
 		return
 	}
 	for i, s := range list {
-		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead),
+		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, strings.Join(append([]string{s.Text}, s.Content...), "\n"), orEmpty(s.Instead),
 			s.File, s.IsLater, s.Optional, s.Condition, s.Decisions, s.Finding, s.Evidence, s.Awaits, s.Obstacle})
 	}
 }

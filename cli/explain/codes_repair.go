@@ -17,6 +17,7 @@ var repairGroups = []group{
 		{"split-segment", "Splits a segment whose offsets do not fit its index."},
 		{"fix-checkpoint-line", "Changes or removes single lines of an offset checkpoint."},
 		{"rewrite-checkpoint", "Rebuilds an offset checkpoint that Kafka cannot parse."},
+		{"keep-deletion", "Keeps a deletion of records that only one of a log's two checkpoints shows. It is planned only if you name it."},
 		{"write-partition-metadata", "Writes partition.metadata with the topic id from other replicas or the cluster metadata."},
 		{"write-quorum-state", "Writes quorum-state with a new raft epoch, for the only voter of a cluster."},
 		{"write-meta-properties", "Writes meta.properties with the ids from another disk of the broker."},

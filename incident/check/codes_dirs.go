@@ -10,6 +10,11 @@ var dirCodes = inScope(ScopeLogDir, []Code{
 		Do: "In the copy that you will start, give everything to the broker's user: chown -R USER:GROUP LOGDIR, then chmod -R u+rwX LOGDIR. " +
 			"Files that kafsck itself could not read are reported separately as errors.",
 		WhyNotRepaired: "a repair does not change permissions"},
+	{Code: finding.CheckpointNotAFile, Severities: severities(damage), Meaning: "A directory, or a symbolic link whose target is missing, has the name of a checkpoint.",
+		How:            "A container runtime has created a directory for a missing mount, or a restore has left a link.",
+		Kafka:          "Cannot read the checkpoint: the log directory goes offline, and with one log directory the broker stops.",
+		Do:             "Move it out of the log directory. kafsck repair then writes the checkpoint if the start needs it.",
+		WhyNotRepaired: "a repair replaces only regular files"},
 	{Code: finding.DiskFull, Severities: severities(warning, damage), When: "a warning if the broker still runs, if space has been freed, or if the disk holds several brokers",
 		Meaning:        "The file system of a log directory has less than 1% and less than 1 GiB free, or no free inodes, or the server log shows that a write found no space.",
 		How:            "A topic grew faster than its retention allows for, partitions were moved here, or other files share the disk.",

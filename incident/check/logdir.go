@@ -29,7 +29,7 @@ func LogDir(d *logdir.LogDir, name string, match Match) []finding.Finding {
 		}
 	}
 	out = slices.Concat(out, missingWatermarks(d, s), orphanLines(d, s, match), foreign(d, s),
-		leftoverFiles(d, s, match), denied(d, s, match), recoveryScan(d, s, match))
+		leftoverFiles(d, s, match), denied(d, s, match), inPlaceOfCheckpoints(d, s, match), recoveryScan(d, s, match))
 	if !d.Partial {
 		out = append(out, oddNames(d.Unknown, s)...)
 	}
@@ -248,7 +248,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	}
 	var list []*logdir.File
 	for _, f := range d.Unknown {
-		if !f.Mode.IsDir() || f.Kind == logdir.KindRemoteIndexCache {
+		if !f.Mode.IsDir() || f.Kind == logdir.KindRemoteIndexCache || f.IsInPlaceOfCheckpoint() {
 			continue
 		}
 		if _, err := logdir.ParseDirName(f.Name); err != nil {

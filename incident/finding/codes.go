@@ -14,6 +14,7 @@ const (
 	BatchMagicUnknown                    Code = "batch-magic-unknown"
 	BootstrapCheckpointDamaged           Code = "bootstrap-checkpoint-damaged"
 	CheckpointEntryOrphan                Code = "checkpoint-entry-orphan"
+	CheckpointNotAFile                   Code = "checkpoint-not-a-file"
 	CleanerCheckpointForForeignPartition Code = "cleaner-checkpoint-for-foreign-partition"
 	CleanerFileMalformed                 Code = "cleaner-file-malformed"
 	CleanerPositionOutOfRange            Code = "cleaner-position-out-of-range"

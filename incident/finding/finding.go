@@ -104,6 +104,8 @@ type Finding struct {
 	Files []string
 	Kafka string // what Kafka does here, where that is more exact than what the code's entry says; else ""
 	Next  string // the next command or act
+	// Content has the lines of the file that the operator has to write, if the inputs show some of them.
+	Content []string `cbor:",omitempty"`
 	// ByHand replaces Next in a plan that leaves the finding. It is set where a rule's own Next mentions a plan.
 	ByHand string
 	// Listed: the gap list of the salvage that made this log names it, so that no plan mends it.

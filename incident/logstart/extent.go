@@ -6,7 +6,6 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident/model"
-	"kafsck/logdir"
 	"kafsck/logdir/extent"
 )
 
@@ -129,39 +128,6 @@ func (p partition) judgeLine(c *model.Copy) extent.Claim {
 		}
 	}
 	return extent.Claim{Offset: line}
-}
-
-// isLineLost reports whether log-start-offset-checkpoint is malformed, cut off, empty or missing. A new broker creates it empty,
-// and writes it half a minute later.
-func isLineLost(c *model.Copy) bool {
-	dir := c.Log.Partition.LogDir
-	file := dir.LogStarts
-	switch {
-	case !c.State.Served() || dir.Bare:
-		return false
-	case file == nil:
-		return !dir.Incomplete && !hasUnreadLogStarts(dir)
-	case file.Malformed != nil || hasLostDigits(c):
-		return true
-	}
-	return file.File.Size == 0 && !(c.MayBeRunning() && isLineLagging(c))
-}
-
-// hasLostDigits reports whether log-start-offset-checkpoint ends within a copy's line, and the epoch file begins later.
-func hasLostDigits(c *model.Copy) bool {
-	dir := c.Log.Partition
-	file := dir.LogDir.LogStarts
-	if file.OffsetFile == nil || !file.EndsInDigit {
-		return false
-	}
-	last := file.Entries[len(file.Entries)-1]
-	first, ok := model.FirstEntry(c)
-	isOwn := last.Topic == dir.Topic && last.Partition == dir.Partition
-	return isOwn && ok && first.StartOffset > last.Offset
-}
-
-func hasUnreadLogStarts(dir *logdir.LogDir) bool {
-	return slices.ContainsFunc(dir.Unknown, func(f *logdir.File) bool { return f.Kind == logdir.KindLogStarts })
 }
 
 // cleanedPart says below which offset the cleaner explains a gap.

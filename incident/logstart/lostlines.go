@@ -147,3 +147,36 @@ func (e *lateEntry) hasStoppedAfter(change int) bool {
 		return r.Replaced.Recorded() && stop.Offset > e.p.Changes[change].Offset && isNear
 	})
 }
+
+// isLineLost reports whether log-start-offset-checkpoint is malformed, cut off, empty or missing. A new broker creates it empty,
+// and writes it half a minute later.
+func isLineLost(c *model.Copy) bool {
+	dir := c.Log.Partition.LogDir
+	file := dir.LogStarts
+	switch {
+	case !c.State.Served() || dir.Bare:
+		return false
+	case file == nil:
+		return !dir.Incomplete && !hasUnreadLogStarts(dir)
+	case file.Malformed != nil || hasLostDigits(c):
+		return true
+	}
+	return file.File.Size == 0 && !(c.MayBeRunning() && isLineLagging(c))
+}
+
+// hasLostDigits reports whether log-start-offset-checkpoint ends within a copy's line, and the epoch file begins later.
+func hasLostDigits(c *model.Copy) bool {
+	dir := c.Log.Partition
+	file := dir.LogDir.LogStarts
+	if file.OffsetFile == nil || !file.EndsInDigit {
+		return false
+	}
+	last := file.Entries[len(file.Entries)-1]
+	first, ok := model.FirstEntry(c)
+	isOwn := last.Topic == dir.Topic && last.Partition == dir.Partition
+	return isOwn && ok && first.StartOffset > last.Offset
+}
+
+func hasUnreadLogStarts(dir *logdir.LogDir) bool {
+	return slices.ContainsFunc(dir.Unknown, func(f *logdir.File) bool { return f.Kind == logdir.KindLogStarts })
+}

@@ -132,6 +132,7 @@ var table = map[finding.Code]row{
 	finding.DirectoryID:                          decisionIfDamage,
 	finding.NodeIDMismatch:                       decision,
 	finding.ClusterIDMismatch:                    decision,
+	finding.CheckpointNotAFile:                   decision,
 	finding.FileUnreadable:                       decision,
 	finding.DiskFull:                             decisionIfDamage,
 	finding.StartUnsafe:                          decision,

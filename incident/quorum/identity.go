@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/broker/kafkacmd"
+	"kafsck/format/kraft"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -30,64 +30,71 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 			continue
 		}
 		ifZooKeeper := words.When(!showsKRaft(cl, b), " With ZooKeeper, write version=0, and broker.id in place of node.id.")
-		var lines []finding.Evidence
-		settings, lacks := []string{"version=1"}, []string{}
-		add := func(setting, source string) {
-			settings, lines = append(settings, setting), append(lines, model.Evidencef("%s (%s)", setting, source))
-		}
-		if b.IDKnown {
-			source := b.IDSource
-			if source == "folder name" {
-				source = "taken from the folder name; compare it with server.properties"
-			}
-			add(fmt.Sprint("node.id=", b.ID), source)
-		} else {
-			lacks = append(lacks, "node.id (from server.properties)")
-		}
-		cluster, from := otherCluster(inc, d)
-		if cluster != "" {
-			add("cluster.id="+cluster, from)
-		} else {
-			lacks = append(lacks, "cluster.id (from the other brokers)")
-		}
-		directory := directoryOf(cl, b, d)
-		if directory != "" {
-			add("directory.id="+directory, "the node's registration in the cluster metadata")
-		}
-		if len(lines) == 0 && d.Metadata != nil {
+		lines := metaLines(inc, cl, b, d)
+		if lines == nil && d.Metadata != nil {
 			f.ByHand = "Run this again with --broker ID=PATH, where ID is the node.id in server.properties, and PATH is this log directory. " +
 				"kafsck then finds the directory.id, without which a voter can drop out of the quorum."
 			f.Next = f.ByHand
 			continue
 		}
-		if len(lines) == 0 {
+		if lines == nil {
 			f.ByHand = "No input has this node's ids. Write a new file with version=1, the node.id from server.properties, and the cluster.id from meta.properties " +
 				"of any other node in the cluster." + ifZooKeeper
 			f.Next = f.ByHand + " Or add another disk of this broker to the inputs. Then kafsck repair plan writes the file (this needs --confirm)."
 			continue
 		}
-		f.Evidence = append(append(f.Evidence, model.Evidencef("the file's contents, reconstructed from the other inputs:")), append(lines, model.Evidencef("version=1"))...)
-		f.Next = "Write "
-		if d.MetaFile != nil {
-			f.Next = "Move the damaged file away, or kafka-storage.sh format will report that the directory is already formatted. Then write "
+		f.AddClaim("the file's contents, reconstructed from the other inputs:")
+		for _, l := range lines {
+			f.AddClaim("%s (%s)", l.setting, l.source)
+			f.Content = append(f.Content, "# "+l.source, l.setting)
 		}
-		f.Next += words.List(settings) + " to a new meta.properties, one per line, owned by the broker's user"
-		if len(lacks) > 0 {
-			f.Next += ", with " + words.List(lacks)
-		}
-		switch {
-		case directory != "":
-		case cluster != "":
-			f.Next += ". The directory.id is unknown; leave it out, and the broker generates one. Or run: " + strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(model.VoterIDs(cl), b.ID)), " ")
-		default:
-			f.Next += ". The directory.id is unknown; leave it out, and the broker generates one"
-		}
-		f.Next += "."
-		if b.IDSource == "folder name" {
-			f.Next += " The node.id is only a guess from the folder name. If server.properties has another, write that one."
-		}
-		f.Next += ifZooKeeper
+		f.Next = words.If(d.MetaFile != nil, "Move the damaged file away, and write", "Write") + " a new meta.properties with the lines that kafsck check shows, owned by the broker's user."
 	}
+}
+
+// metaLine is a line of meta.properties. A value in capitals has to be looked up in its source.
+type metaLine struct{ setting, source string }
+
+// metaLines returns the meta.properties of a log directory, or nil if the inputs show none of its ids.
+func metaLines(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir) []metaLine {
+	cluster, from := otherCluster(inc, d)
+	id, source := provedID(cl, b, d)
+	if source == "" && !b.IDKnown && (cluster == "" || d.Metadata != nil) { // a voter needs its directory.id
+		return nil
+	}
+	lines := []metaLine{{"version=1", "for KRaft" + words.When(!showsKRaft(cl, b), "; with ZooKeeper, write version=0, and broker.id in place of node.id")}}
+	if source != "" {
+		lines = append(lines, metaLine{fmt.Sprint("node.id=", id), source})
+	} else {
+		lines = append(lines, metaLine{"node.id=ID", "take ID from server.properties" + words.When(b.IDKnown, fmt.Sprintf("; the folder's name suggests %d, but proves nothing", id))})
+	}
+	if cluster != "" {
+		lines = append(lines, metaLine{"cluster.id=" + cluster, "from " + from})
+	} else {
+		lines = append(lines, metaLine{"cluster.id=CLUSTER", "take CLUSTER from meta.properties of any other node"})
+	}
+	if directory := directoryOf(cl, b, d, id); directory != "" && (b.IDKnown || source != "") {
+		onlyIf := words.When(source == "", fmt.Sprintf("; leave it out unless ID is %d", id))
+		lines = append(lines, metaLine{"directory.id=" + directory, fmt.Sprintf("from the registration of node %d in the cluster metadata%s", id, onlyIf)})
+	}
+	return lines
+}
+
+// provedID returns the id of a node, and the input that proves it. If there is none, the id is that of the folder's name.
+func provedID(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir) (id int32, source string) {
+	if b.IDKnown && b.IDSource != "folder name" {
+		return b.ID, "from " + b.IDSource
+	}
+	marker := d.CleanShutdownAs
+	if cl.Metadata == nil || marker == nil || marker.BrokerEpoch <= 0 {
+		return b.ID, ""
+	}
+	for id, broker := range cl.Metadata.Brokers { // a broker epoch is the offset of one registration
+		if slices.ContainsFunc(broker.Events, func(e kraft.BrokerEvent) bool { return e.BrokerEpoch == marker.BrokerEpoch }) {
+			return id, "from the broker epoch in .kafka_cleanshutdown, which the cluster metadata give to this node"
+		}
+	}
+	return b.ID, ""
 }
 
 // showsKRaft reports whether some file proves that a node runs without ZooKeeper, which demands version 0 of meta.properties.
@@ -144,18 +151,18 @@ func otherCluster(inc *model.Inputs, d *logdir.LogDir) (id, from string) {
 
 // directoryOf returns the directory.id of a dynamic voter's metadata directory, or else the one that the metadata register for
 // the broker and that none of its other directories has. It returns "" unless there is exactly one.
-func directoryOf(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir) string {
-	if cl.Metadata != nil && d.Metadata != nil && b.IDKnown {
+func directoryOf(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir, node int32) string {
+	if cl.Metadata != nil && d.Metadata != nil {
 		for _, v := range cl.Metadata.Voters {
-			if v.ID == b.ID && !v.DirectoryID.IsZero() {
+			if v.ID == node && !v.DirectoryID.IsZero() {
 				return v.DirectoryID.String()
 			}
 		}
 	}
-	if cl.Metadata == nil || !b.IDKnown || cl.Metadata.Brokers[b.ID] == nil {
+	if cl.Metadata == nil || cl.Metadata.Brokers[node] == nil {
 		return ""
 	}
-	left := words.Each(lists.Last(cl.Metadata.Brokers[b.ID].Events).LogDirs)
+	left := words.Each(lists.Last(cl.Metadata.Brokers[node].Events).LogDirs)
 	for _, o := range b.Dirs {
 		if o != d && o.Meta != nil {
 			left = slices.DeleteFunc(left, func(id string) bool { return id == o.Meta.DirectoryID })

@@ -27,7 +27,7 @@ func TestLayout(t *testing.T) {
 			for _, line := range referencesIn(tree, p, f) {
 				t.Error(line + ": an installed kafsck lacks this; give the fact in place")
 			}
-			for _, line := range storedEpochsIn(tree, p, f) {
+			for _, line := range append(storedEpochsIn(tree, p, f), offsetLinesIn(tree, p, f)...) {
 				t.Error(line)
 			}
 			for _, line := range slices.Concat(decisionsIn(tree, p, f), writesToFactsIn(tree, p, f)) {

@@ -31,21 +31,16 @@ var mayReadStoredEpochs = map[string][]string{
 	},
 	"they store the file": {"cli/collect", "cli/shard/partition.go"},
 	"they run without a pass over the batches": {
-		"incident/history/partition.go", "incident/model/lostdisks.go", "incident/topics/logstarts.go",
-		"replica/keptend/compare.go", "replica/visibility/placement.go", "tui/logmap/evidence.go",
+		"incident/history/partition.go", "incident/model/lostdisks.go",
+		"replica/keptend/compare.go", "tui/logmap/evidence.go",
 	},
 	"they read that of the metadata log": {"incident/quorum"},
 }
 
 // storedEpochsIn finds the places at which a file reads the stored checkpoint of a log without being listed.
 func storedEpochsIn(t *tree, p *pkg, f *file) (bad []string) {
-	if !f.compiled {
+	if !f.compiled || isListed(mayReadStoredEpochs, f) {
 		return nil
-	}
-	for _, paths := range mayReadStoredEpochs {
-		if slices.ContainsFunc(paths, func(path string) bool { return below(f.name, path) }) {
-			return nil
-		}
 	}
 	ast.Inspect(f.ast, func(n ast.Node) bool {
 		if s, ok := n.(*ast.SelectorExpr); ok && isStoredEpochs(p.info, s) {
@@ -69,4 +64,53 @@ func isField(info *types.Info, s *ast.SelectorExpr, packageName, name string) bo
 	v, ok := info.Uses[s.Sel].(*types.Var)
 	isNamed := ok && v.IsField() && v.Name() == name
 	return isNamed && v.Pkg().Name() == packageName
+}
+
+// mayReadOffsetLines lists the files and folders that may read the lines of an offset checkpoint, by their reason. All others take
+// a logdir.Offset, which says what a missing line means.
+var mayReadOffsetLines = map[string][]string{
+	"they read the file": {"format", "logdir", "replica/unnamed/names.go"},
+	"they show the file": {"cli/dump", "cli/dumpcompat", "records/query", "report/dump.go", "report/dumptext", "report/repairs/entries.go", "tui/files/textfile.go"},
+	"they check the file": {
+		"incident/check/logdir.go", "incident/check/broker.go", "incident/check/offsets.go", "incident/check/scan.go", "incident/logstart/lostlines.go",
+	},
+	"they predict what Kafka does with the file": {"broker/start.go", "incident/fakecluster"},
+	"they repair the file": {
+		"repair/aside.go", "repair/checkpoints.go", "repair/recoverypoint.go", "repair/reads.go", "repair/rewrite.go", "repair/plan",
+		"cli/prestart/repair_tiered.go",
+	},
+	"it verifies a repair by rules of its own": {"repair/apply"},
+	"they are not part of the product":         {"bench", "conformance", "internal", "tools"},
+}
+
+// offsetLinesIn finds the places at which a file reads the lines of an offset checkpoint without being listed.
+func offsetLinesIn(t *tree, p *pkg, f *file) (bad []string) {
+	if !f.compiled || isListed(mayReadOffsetLines, f) {
+		return nil
+	}
+	ast.Inspect(f.ast, func(n ast.Node) bool {
+		if s, ok := n.(*ast.SelectorExpr); ok && isOffsetLine(p.info, s) {
+			bad = append(bad, fmt.Sprintf("%s:%d: reads a line of an offset checkpoint: use a logdir.Offset", f.name, t.fset.Position(s.Pos()).Line))
+		}
+		return true
+	})
+	return bad
+}
+
+func isOffsetLine(info *types.Info, s *ast.SelectorExpr) bool {
+	receiver := info.TypeOf(s.X)
+	if receiver == nil || !slices.Contains([]string{"Line", "Lookup", "IntactLine", "Entries", "CompleteEntries"}, s.Sel.Name) {
+		return false
+	}
+	name := types.TypeString(receiver, (*types.Package).Name)
+	return name == "*logdir.CheckpointFile" || name == "*checkpoint.OffsetFile"
+}
+
+func isListed(byReason map[string][]string, f *file) bool {
+	for _, paths := range byReason {
+		if slices.ContainsFunc(paths, func(path string) bool { return below(f.name, path) }) {
+			return true
+		}
+	}
+	return false
 }

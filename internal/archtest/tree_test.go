@@ -203,7 +203,7 @@ func (t *tree) resolve() error {
 		if len(files) == 0 {
 			continue
 		}
-		p.info = &types.Info{Uses: map[*ast.Ident]types.Object{}}
+		p.info = &types.Info{Uses: map[*ast.Ident]types.Object{}, Types: map[ast.Expr]types.TypeAndValue{}}
 		conf := types.Config{Importer: imp}
 		if p.types, err = conf.Check(p.name, t.fset, files, p.info); err != nil {
 			return fmt.Errorf("package %s: %w", p.name, err)

@@ -26,6 +26,9 @@ func (l List) Lines(all bool) (out []string) {
 		}
 		before, after := s.Parts()
 		out = append(out, Wrap(l.Label(i), before)...)
+		for _, line := range s.Content {
+			out = append(out, indent+indent+visible.Escape(line))
+		}
 		if s.Command != "" {
 			out = append(out, CommandPrefix+visible.Escape(s.Command))
 		}

@@ -49,6 +49,8 @@ type Step struct {
 	Text  string `json:"text"`
 	// Command is a line for a shell. It is empty if the step has to be done by hand.
 	Command string `json:"command,omitempty"`
+	// Content has the lines of a file that Text asks for.
+	Content []string `json:"content,omitempty"`
 	// OnBroker means that Command runs on each of Brokers, and not where kafsck ran.
 	OnBroker bool `json:"onBroker,omitempty"`
 	// File has to be copied into the working directory on the broker first.

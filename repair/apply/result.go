@@ -81,11 +81,22 @@ func addLogStarts(result *logdir.Case, r *root) error {
 
 // firstObstacle returns the first failed read that prevents verification. Bad sectors are ignored, because they read as
 // zeros and are judged like any other damage. So is a partition's text file without read permission, because no plan
-// changes that partition.
+// changes that partition, and whatever is in the place of a checkpoint.
 func firstObstacle(failed []logdir.PathError) error {
 	for _, e := range failed {
 		ofPartition := path.Base(e.Path) == "leader-epoch-checkpoint" || path.Base(e.Path) == "partition.metadata"
-		if !rofs.IsBadSectors(e) && !(ofPartition && errors.Is(e, fs.ErrPermission)) {
+		isDenied := ofPartition && errors.Is(e, fs.ErrPermission)
+		if !rofs.IsBadSectors(e) && !isDenied && !errors.Is(e, logdir.ErrInPlaceOfCheckpoint) {
+			return e
+		}
+	}
+	return nil
+}
+
+// firstError returns the first failed read, unless a directory or a dangling link is in the place of a checkpoint. No plan changes that.
+func firstError(failed []logdir.PathError) error {
+	for _, e := range failed {
+		if !errors.Is(e, logdir.ErrInPlaceOfCheckpoint) {
 			return e
 		}
 	}

@@ -34,8 +34,8 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 	}
 	defer c.Close()
 	inc := incident.Open(c, x.judging(r, partitions))
-	if len(inc.Errors) > 0 {
-		return inc.Errors[0]
+	if err := firstError(inc.Errors); err != nil {
+		return err
 	}
 	whole, all := x.mended(r, ""), slices.Clone(inc.Findings())
 	for _, f := range all {
@@ -44,8 +44,8 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		}
 	}
 	for p := range inc.Partitions(ctx) {
-		if len(p.Errors) > 0 {
-			return p.Errors[0]
+		if err := firstError(p.Errors); err != nil {
+			return err
 		}
 		codes := x.mended(r, p.Name)
 		all = append(all, p.Findings...)

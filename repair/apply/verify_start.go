@@ -71,8 +71,8 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	if err != nil {
 		return err
 	}
-	if len(started.Errors) > 0 {
-		return started.Errors[0]
+	if err := firstError(started.Errors); err != nil {
+		return err
 	}
 	if started.Outcome != broker.OK {
 		told.OK, told.Why = false, strings.TrimSpace(started.Where+": "+started.Why)
@@ -155,11 +155,11 @@ func (x *run) verifyPartition(ctx context.Context, r *root, p *broker.StartedPar
 	dir := dirOf(r, p.Partition)
 	name := path.Join(r.Name, dir)
 	promise := x.l.promiseOf(r, dir)
+	if p.Skipped || (promise == nil && p.Partition.EpochsFile.IsInPlaceOfCheckpoint()) {
+		return nil
+	}
 	if p.Err != nil {
 		return fmt.Errorf("%s: %w", name, p.Err)
-	}
-	if p.Skipped {
-		return nil
 	}
 	l := p.Loaded
 	cut := ""

@@ -63,6 +63,8 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 			switch name = prefix + name; {
 			case !t.repaired && !t.Inputs[name], logdir.IsRepairFile(name):
 				continue
+			case f.Odd != "" && slices.ContainsFunc(p.Left, func(l plan.Left) bool { return l.File == name }):
+				continue
 			case f.Odd != "":
 				p.Left = append(p.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "check it by hand"})
 				continue

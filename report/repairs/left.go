@@ -2,6 +2,7 @@ package repairs
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"kafsck/incident/finding"
@@ -14,6 +15,9 @@ import (
 
 // maxLeft is how many kinds of unrepaired findings are printed without --full.
 const maxLeft = 6
+
+// withOwnStep are the codes whose advice is always among the steps.
+var withOwnStep = []finding.Code{finding.MetaPropertiesMissing, finding.MetaPropertiesMalformed, finding.CheckpointNotAFile}
 
 // notRepaired is the section about the findings that the plan leaves, if there are any. Each advice is printed once. Unless
 // all is set, the first finding of each code stands for the others.
@@ -51,7 +55,7 @@ func leftLines(p *plan.Plan, list []plan.Left, all bool) (out page.Lines) {
 	var places, advice []string
 	for _, l := range list {
 		places = append(places, placeOf(p, l))
-		if l.Next != "" && (all || len(advice) == 0) {
+		if l.Next != "" && (all || len(advice) == 0) && !slices.Contains(withOwnStep, finding.Code(l.Code)) {
 			advice = lists.AppendNew(advice, l.Next)
 		}
 		if all {

@@ -188,6 +188,9 @@ func (w *Session) stepLines() (lines []string) {
 		}
 		before, after := s.Parts()
 		lines = append(lines, "", list.Label(i)+before)
+		for _, line := range s.Content {
+			lines = append(lines, "      "+line)
+		}
 		if s.Command != "" {
 			lines = append(lines, ui.Prompt+s.Command)
 		}

@@ -73,7 +73,7 @@ func (r *facts) addCure(s *steps.Step, f *finding.Finding) {
 		s.Command = visible.Command(slices.Concat([]string{"chown", "-RH", one.User}, dirs)...) + " && " + visible.Command(slices.Concat([]string{"chmod", "-R", "u+rwX"}, dirs)...)
 		s.OnBroker = true
 	case lacksID && r.isOneDisk() && r.restart.ClusterID == "":
-		s.Text += " The command only shows the cluster.id."
+		s.GoOn("The command only shows the cluster.id.")
 		s.Command = kafkacmd.ClusterID()
 	}
 }

@@ -41,6 +41,13 @@ func (r *runbook) byHand(f *finding.Finding) {
 	place := narrate.Place(f.At.Partition, f.At.Broker, r.Metadata.Controllers)
 	s := r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
 	s.Finding = identify(f)
+	if f.Content != nil {
+		s.Text = fmt.Sprintf("Write %s anew with these lines, owned by the broker's user. Keep any old file elsewhere, and do not format the disk.", metaFileOf(f))
+		s.Content = f.Content
+	}
+	if f.Code == finding.CheckpointNotAFile {
+		s.Text = "Move " + f.At.File + " out of its log directory, because it is not a file."
+	}
 	if verdict.IsOptionalRepair(f) {
 		s.Text += " This step is optional, because Kafka works without that repair."
 		s.Optional = true
@@ -51,6 +58,14 @@ func (r *runbook) byHand(f *finding.Finding) {
 }
 
 // identify returns what a step tells a program about its finding.
+func metaFileOf(f *finding.Finding) string {
+	const name = "meta.properties"
+	if path.Base(f.At.File) == name {
+		return f.At.File
+	}
+	return path.Join(f.At.File, name)
+}
+
 func identify(f *finding.Finding) *steps.Finding {
 	x := &steps.Finding{Code: string(f.Code), Partition: f.At.Partition, Unrepairable: f.Unrepairable}
 	if f.At.From >= 0 && f.At.To > f.At.From {
