@@ -28,7 +28,9 @@ func TestOnlyARepairLowersAStartThatItsEpochFileContradicts(t *testing.T) {
 	if got := contentOf(starts); got != withWrongStart {
 		t.Fatalf("prestart has written %q", got)
 	}
-	expectProse(t, "repair --yes", broker, 0, "consumers get these records again.* offsets 0–229 of epochs-0")
+	expectProse(t, "repair --yes", broker, 1, "Find out whether a client had deleted offsets 0–229 of epochs-0", "--confirm keep-deletion")
+	requireContent(t, starts, withWrongStart)
+	expectProse(t, "repair --yes --confirm fix-checkpoint-line", broker, 0, "consumers get these records again.* offsets 0–229 of epochs-0")
 	if got := contentOf(starts); strings.Contains(got, "230") || !strings.Contains(got, "epochs-trimmed 0 61") {
 		t.Errorf("the repair has written %q", got)
 	}

@@ -174,7 +174,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.remove("broker-9/meta.properties")
 		s.agree(1, "meta.properties")
 		s.expect("predict start", 1, "FAILS controller 9")
-		s.expect("repair plan", 1, "Write version=1, node.id=9 and cluster.id=")
+		s.expect("repair plan", 1, "version=1 .* suggests 9, but proves nothing node.id=ID .* cluster.id=")
 	})
 	runScene(t, "controller of another cluster", threeBrokers, func(s scene) {
 		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id="+otherID)

@@ -98,6 +98,9 @@ func TestMetaLines(t *testing.T) {
 		if strings.HasPrefix(line, "#") || line == "" {
 			continue
 		}
+		if line == "node.id=1" { // only the folder's name has it
+			line = "node.id=ID"
+		}
 		if !strings.Contains(said, line) {
 			t.Errorf("%q is not told:\n%s", line, said)
 		}

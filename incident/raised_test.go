@@ -21,6 +21,7 @@ import (
 var raisedElsewhere = map[finding.Code]string{
 	"missed-tombstone":               "cli/testdata/script/missed.txtar",
 	"log-of-other-cluster":           "cli/testdata/script/other-cluster.txtar",
+	"checkpoint-not-a-file":          "cli/testdata/script/checkpoint-choices.txtar",
 	"missed-marker":                  "cli/testdata/script/missed.txtar",
 	"deletion-undone":                "internal/historytest.TestUndoneDeletionOfATieredLogIsNamed",
 	"log-starts-differ":              "incident.TestReplicasMayBeginApartOnlyIfKafkaExplainsIt",

@@ -128,7 +128,7 @@ func (f *CheckpointFile) offsetOf(p *Partition) Offset {
 		o.source = accepted
 	case f.Malformed == nil:
 		o.source = unlisted
-	case !p.isBesideLive():
+	case !f.HasDamageInside && !p.isBesideLive():
 		if line, found = f.IntactLine(p.Topic, p.Partition); found {
 			o.source = rejected
 		}

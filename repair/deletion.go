@@ -32,6 +32,12 @@ func (w *dirPlanner) holdBackEarlierEpochs() {
 	}
 }
 
+// awaitsDecision reports whether a finding stays for as long as the first entry is undecided.
+func (w *dirPlanner) awaitsDecision(x *locatedFinding) bool {
+	isOfFirstEntry := x.Code == finding.EpochStartWrong || x.Code == finding.EpochRangeMissing
+	return isOfFirstEntry && w.extent.IsEntryUndecided() && !w.keepsDeletion()
+}
+
 // decideFirstEntry plans the remedy for an undecided first entry. The line that keeps the deletion comes from chooseLogStart.
 func (w *dirPlanner) decideFirstEntry() {
 	if len(w.earlierEpochs) == 0 {
@@ -39,7 +45,8 @@ func (w *dirPlanner) decideFirstEntry() {
 	}
 	isOpen := func(x *locatedFinding) bool { return !x.answered && x.Severity > finding.Note }
 	list := lists.Filter(w.findingsIn(w.dir, append(slices.Clip(epochCodes), finding.LogStartFileMalformed)...), isOpen)
-	if w.keepsDeletion() || len(list) == 0 {
+	earlier := w.actionEditing("leader-epoch-checkpoint")
+	if w.keepsDeletion() || (len(list) == 0 && earlier == nil) {
 		return
 	}
 	if !w.dir.LogDir.LogStarts.IsWellFormed() { // otherwise a new file would have the same lines
@@ -48,7 +55,7 @@ func (w *dirPlanner) decideFirstEntry() {
 	w.lineage = epoch.Load(slices.Concat(w.earlierEpochs, w.lineage)).TruncateFromEnd(w.end + 1)
 	name := assemble.DirName(w.dir)
 	a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(name, w.lineage)}}
-	if earlier := w.actionEditing("leader-epoch-checkpoint"); earlier != nil {
+	if earlier != nil {
 		a.After = []string{earlier.ID}
 	}
 	w.leaveToUser(&a, w.extent.Loaded)

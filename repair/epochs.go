@@ -23,7 +23,7 @@ var epochCodes = check.CodesWith(check.EpochFile)
 
 // rewriteEpochs regenerates leader-epoch-checkpoint if it has a finding and Kafka would load different epochs.
 func (w *dirPlanner) rewriteEpochs() {
-	list := slices.DeleteFunc(w.findingsIn(w.dir, epochCodes...), func(x *locatedFinding) bool { return x.answered })
+	list := slices.DeleteFunc(w.findingsIn(w.dir, epochCodes...), func(x *locatedFinding) bool { return x.answered || w.awaitsDecision(x) })
 	if len(list) == 0 {
 		return
 	}
@@ -37,10 +37,8 @@ func (w *dirPlanner) rewriteEpochs() {
 	if !w.epochs.Changed && !w.extent.HasUncutEpochs() {
 		return
 	}
-	if w.extent.IsEntryUndecided() && slices.Equal(w.lineage.TruncateFromEnd(w.end), w.epochs.Old.Loaded) { // nothing else is wrong
-		if w.keepsDeletion() {
-			dismiss(list)
-		}
+	if w.keepsDeletion() && slices.Equal(w.lineage.TruncateFromEnd(w.end), w.epochs.Old.Loaded) { // the file was right
+		dismiss(list)
 		return
 	}
 	if slices.ContainsFunc(w.p.Findings, func(f finding.Finding) bool { return f.Code == finding.ZooKeeperOlder }) {
@@ -77,7 +75,7 @@ func (w *dirPlanner) returnsFromRemote() []plan.Effect {
 func (w *dirPlanner) repairsEpochsApart(onLog *plan.Action) bool {
 	end := w.log.LogEndOffset
 	isSame := slices.Equal(w.lineage, w.epochs.Cache()) || slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(end))
-	mayWait := w.MissingFiles || (onLog.Confirm && !w.enablesTruncation(onLog))
+	mayWait := (w.MissingFiles || onLog.Confirm) && !w.enablesTruncation(onLog)
 	return w.epochs.Changed && isSame && mayWait
 }
 

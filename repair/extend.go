@@ -115,7 +115,7 @@ func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
 // raiseHighWatermark makes the committed records readable immediately, even if this replica leads alone.
 func (w *dirPlanner) raiseHighWatermark(a *plan.Action, committed int64) {
 	if f := w.t.Checkpoint(plan.HighWatermarks); f != nil && f.Malformed == nil {
-		if at, _ := f.Line(w.dir); at < committed {
+		if at, _ := w.line(plan.HighWatermarks); at < committed {
 			w.setLine(a, plan.HighWatermarks, committed)
 		}
 	}

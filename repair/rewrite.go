@@ -75,11 +75,12 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			facts[f.dir.Name()] = f
 		}
 	}
-	emptied := b.findingsOfRoot(t, finding.LogStartFileMalformed)
+	// A line that is left to the user has an action of its own.
+	ofLogStarts := lists.Without(b.findingsOfRoot(t, finding.LogStartFileMalformed), func(x *locatedFinding) bool { return x.answered })
 	for _, c := range offsetFiles {
-		list := lists.Without(b.findingsOfRoot(t, c.code), func(x *locatedFinding) bool { return x.answered })
-		if c.name == plan.RecoveryPoints && isEmptiedByStart {
-			list = emptied
+		list := b.findingsOfRoot(t, c.code)
+		if c.name == plan.LogStarts || (c.name == plan.RecoveryPoints && isEmptiedByStart) {
+			list = ofLogStarts
 		}
 		isLeftToKafka := t.Checkpoint(c.name) == nil && c.name != plan.LogStarts
 		if len(list) == 0 || isLeftToKafka {

@@ -25,7 +25,7 @@ func (w *worker) checkCopiedTwice(h *historytest.History) (historytest.Result, e
 	if err != nil {
 		return historytest.Result{}, err
 	}
-	if err := errors.Join(c.writeFiles(), historytest.CopyTree(disks, first), c.play(betweenCopies...), c.writeFiles(), copyTree(disks, second)); err != nil {
+	if err := errors.Join(c.writeFiles(), historytest.CopyTree(disks, first), c.play(betweenCopies...), c.writeFiles(), historytest.CopyTree(disks, second)); err != nil {
 		return historytest.Result{}, err
 	}
 	// If the topic allows unclean elections, the start can cause one. It can also leave the partition without a leader.

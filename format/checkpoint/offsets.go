@@ -23,11 +23,15 @@ type OffsetFile struct {
 	IsCut bool
 	// EndsInDigit is set if no line end follows the last offset. Kafka accepts such a file, but never writes one.
 	EndsInDigit bool
+	// HasDamageInside is set if an entry follows a line that is none. That damage may reach into the entries beside it.
+	HasDamageInside bool
 
 	index map[topicPartition]int // position in Entries of the last line of each partition
 	// intact has the first complete line of each partition in a malformed file, because junk follows the entries.
 	intact map[topicPartition]int64
 }
+
+const headerLines = 2
 
 type topicPartition struct {
 	topic     string
@@ -52,6 +56,7 @@ func ParseOffsets(b []byte) *OffsetFile {
 			return unchecked(number, line, "offset is not a 64-bit number: "+strconv.QuoteToASCII(clip(token[2])))
 		}
 		e := OffsetEntry{Topic: string(token[0]), Partition: partition, Offset: offset}
+		f.HasDamageInside = f.HasDamageInside || number > headerLines+len(f.Entries)+1
 		f.index[topicPartition{e.Topic, partition}] = len(f.Entries)
 		f.Entries = append(f.Entries, e)
 		return nil
@@ -60,7 +65,7 @@ func ParseOffsets(b []byte) *OffsetFile {
 		last := b[len(b)-1]
 		f.EndsInDigit = last >= '0' && last <= '9'
 	}
-	f.IsCut = f.EndsInDigit && f.Malformed != nil && f.Malformed.Line == len(f.Entries)+2
+	f.IsCut = f.EndsInDigit && f.Malformed != nil && f.Malformed.Line == headerLines+len(f.Entries)
 	if f.Malformed != nil {
 		f.intact = map[topicPartition]int64{}
 		for _, e := range slices.Backward(f.CompleteEntries()) {

@@ -185,11 +185,19 @@ func (e *lateEntry) refutation() string {
 		ranLater := other.TimeOf(other.Log.HighWatermarkFile).After(reached)
 		first, ok := model.FirstEntry(other)
 		isInSync := other.State == e.c.State && other.Broker.In(last.ISR)
-		if isInSync && ranLater && (ok && first.StartOffset < e.StartOffset) {
+		listsEarlier := ok && first.StartOffset < e.StartOffset && !e.mayHaveRemoteEpochs(other)
+		if isInSync && ranLater && listsEarlier {
 			return other.Broker.Label() + " is in sync and ran later, but has no such deletion"
 		}
 	}
 	return ""
+}
+
+// mayHaveRemoteEpochs reports whether another replica can have begun again after the entry was written in the remote part. Such
+// a follower takes all epochs of a remote segment, also those below the log start (TierStateMachine.buildRemoteLogAuxState).
+func (e *lateEntry) mayHaveRemoteEpochs(other *model.Copy) bool {
+	isLater := other.TimeOf(other.Log.Partition.EpochsFile).After(e.c.TimeOf(e.c.Log.Partition.EpochsFile))
+	return e.x.HasRemotePart() && e.StartOffset < min(e.x.Local, model.LocalStart(other)) && isLater
 }
 
 // isOnlyCompacted reports whether Kafka refuses to delete records of the topic. It accepts that with an empty policy.

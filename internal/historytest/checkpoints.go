@@ -150,9 +150,12 @@ func (h *History) keepsDeletions(result *Result, f CheckpointFault, folder strin
 		return errors.Join(err, fmt.Errorf("repair exits with %d if %v: %s", out.Code, f, out.Stderr))
 	}
 	starts := logStartsOf(filepath.Join(dir, logDir))
+	// Until a clean stop, Kafka itself leaves a well-formed file without the latest deletion.
+	_, errMarker := os.Stat(filepath.Join(dir, logDir, ".kafka_cleanshutdown"))
+	mayBeDue := errMarker != nil && bytes.HasPrefix(f.content, []byte("0\n"))
 	for name, start := range shown {
 		_, listed := firstEpochEntry(filepath.Join(dir, logDir, name))
-		isLeftOpen := listed >= start && out.Code != 0
+		isLeftOpen := listed >= start && (out.Code != 0 || mayBeDue)
 		if starts[name] < start && !isLeftOpen {
 			result.Violate("checkpoint/deletion-erased", "if %v, repair of %q exits with %d, and %s starts at %d with epochs from %d, although it was deleted below %d",
 				f, folder, out.Code, name, starts[name], listed, start)

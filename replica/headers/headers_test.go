@@ -6,6 +6,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
+	"kafsck/format/checkpoint"
 	"kafsck/logdir"
 	"kafsck/replica/block"
 )
@@ -18,6 +19,16 @@ func tenOffsets(base int64, leaderEpoch int32) *block.Block {
 	return b
 }
 
+// cleanedTo returns a directory with a line of the cleaner, and files that are named after some offsets.
+func cleanedTo(line int64, names ...int64) *logdir.Partition {
+	file := &logdir.CheckpointFile{OffsetFile: &checkpoint.OffsetFile{Entries: []checkpoint.OffsetEntry{{Topic: "t", Offset: line}}}}
+	dir := (&logdir.LogDir{CleanerOffsets: file}).Named("t", 0)
+	for _, offset := range names {
+		dir.Segments = append(dir.Segments, &logdir.Segment{BaseOffset: offset})
+	}
+	return dir
+}
+
 // In each case the batches before the corrected one end at offset 10, in epoch 3.
 func TestCorrect(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -27,15 +38,19 @@ func TestCorrect(t *testing.T) {
 		leaderEpoch int32
 		flaws       block.Flaw
 	}{
-		"flipped base offset":          {Corrector{}, tenOffsets(10+512, 3), tenOffsets(20, 3), 10, 3, block.SuspectBase},
-		"gap from compaction":          {Corrector{}, tenOffsets(50, 3), tenOffsets(60, 3), 50, 3, 0},
-		"last batch of a dense log":    {Corrector{Dense: true}, tenOffsets(10+512, 3), nil, 10, 3, block.SuspectBase},
-		"last batch of a sparse log":   {Corrector{}, tenOffsets(10+512, 3), nil, 522, 3, 0},
-		"high watermark shows the end": {Corrector{HighWatermark: new(int64(20))}, tenOffsets(10+512, 3), nil, 10, 3, block.SuspectBase},
-		"flipped epoch":                {Corrector{}, tenOffsets(10, 7), tenOffsets(20, 3), 10, 3, block.SuspectEpoch},
-		"election":                     {Corrector{}, tenOffsets(10, 7), tenOffsets(20, 7), 10, 7, 0},
-		"epoch in the checkpoint":      {Corrector{Checkpoint: []epoch.Entry{{Epoch: 7, StartOffset: 10}}}, tenOffsets(10, 7), tenOffsets(20, 3), 10, 7, 0},
-		"epoch that others deny":       {Corrector{Doubts: []Doubt{{From: 10, To: 20, Written: 7, Epoch: 3}}}, tenOffsets(10, 7), nil, 10, 3, block.SuspectEpoch},
+		"flipped base offset":            {Corrector{}, tenOffsets(10+512, 3), tenOffsets(20, 3), 10, 3, block.SuspectBase},
+		"gap from compaction":            {Corrector{}, tenOffsets(50, 3), tenOffsets(60, 3), 50, 3, 0},
+		"last batch of a dense log":      {Corrector{Dense: true}, tenOffsets(10+512, 3), nil, 10, 3, block.SuspectBase},
+		"last batch of a sparse log":     {Corrector{}, tenOffsets(10+512, 3), nil, 522, 3, 0},
+		"the cleaner has passed it":      {Corrector{Dense: true, Partition: cleanedTo(532)}, tenOffsets(10+512, 3), nil, 522, 3, 0},
+		"the cleaner is below it":        {Corrector{Dense: true, Partition: cleanedTo(20)}, tenOffsets(10+512, 3), nil, 10, 3, block.SuspectBase},
+		"a snapshot marks its end":       {Corrector{Dense: true, Partition: cleanedTo(0, 532)}, tenOffsets(10+512, 3), nil, 522, 3, 0},
+		"a snapshot marks the other end": {Corrector{Dense: true, Partition: cleanedTo(532, 20)}, tenOffsets(10+512, 3), nil, 10, 3, block.SuspectBase},
+		"high watermark shows the end":   {Corrector{HighWatermark: new(int64(20))}, tenOffsets(10+512, 3), nil, 10, 3, block.SuspectBase},
+		"flipped epoch":                  {Corrector{}, tenOffsets(10, 7), tenOffsets(20, 3), 10, 3, block.SuspectEpoch},
+		"election":                       {Corrector{}, tenOffsets(10, 7), tenOffsets(20, 7), 10, 7, 0},
+		"epoch in the checkpoint":        {Corrector{Checkpoint: []epoch.Entry{{Epoch: 7, StartOffset: 10}}}, tenOffsets(10, 7), tenOffsets(20, 3), 10, 7, 0},
+		"epoch that others deny":         {Corrector{Doubts: []Doubt{{From: 10, To: 20, Written: 7, Epoch: 3}}}, tenOffsets(10, 7), nil, 10, 3, block.SuspectEpoch},
 	} {
 		c.evidence.Segments = []*logdir.Segment{{}}
 		c.evidence.Correct(c.b, Neighbours{PrevEnd: 10, PrevEpoch: 3, Next: c.next, Adjacent: c.next != nil})

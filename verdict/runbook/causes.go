@@ -47,7 +47,10 @@ func (r *runbook) correctFinding(kinds ...decision.Obstacle) (ends bool) {
 	if len(found) == 0 {
 		return false
 	}
-	f := found[max(0, slices.IndexFunc(found, func(o starts.Obstacle) bool { return o.Finding.Code == finding.FileUnreadable }))].Finding
+	causesOthers := func(o starts.Obstacle) bool {
+		return o.Finding.Code == finding.FileUnreadable || o.Finding.Content != nil
+	}
+	f := found[max(0, slices.IndexFunc(found, causesOthers))].Finding
 	first := len(r.list)
 	r.byHand(f)
 	if len(r.list) > first {

@@ -46,7 +46,7 @@ func (r *runbook) byHand(f *finding.Finding) {
 		s.Content = f.Content
 	}
 	if f.Code == finding.CheckpointNotAFile {
-		s.Text = "Move " + f.At.File + " out of its log directory, because it is not a file."
+		s.Text = "Move " + f.At.File + " of " + narrate.Place("", f.At.Broker, r.Metadata.Controllers) + " out of its log directory, because it is not a file."
 	}
 	if verdict.IsOptionalRepair(f) {
 		s.Text += " This step is optional, because Kafka works without that repair."

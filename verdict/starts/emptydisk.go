@@ -24,7 +24,7 @@ func JudgeEmptyDisk(disk EmptyDisk) *Judgement {
 	f := Facts{Case: new(verdict.Case), Metadata: new(verdict.Metadata), IsOneDisk: true}
 	if disk.Survey != nil {
 		s := withStoppedBroker(disk.Survey)
-		f.Case.Asked.Survey = s
+		f.Case = &verdict.Case{Asked: verdict.Asked{Survey: s}}
 		f.Metadata.OneDisk = verdict.OneDisk{Survey: s, Free: disk.Free, Device: disk.Device}
 	}
 	j := &Judgement{facts: f, isOfEmptyDisk: true}

@@ -1,0 +1,36 @@
+package repair_test
+
+import (
+	"slices"
+	"testing"
+
+	"kafsck/repair"
+	"kafsck/repair/plan"
+)
+
+func TestAnUndecidedFirstEntryIsLeftToTheUser(t *testing.T) {
+	t.Parallel()
+	const (
+		log      = "0-9 10-19 20-29 [file 00000000000000000010.snapshot text=x] [file ../log-start-offset-checkpoint text=junk] clean "
+		files    = "l*-checkpoint"
+		noStarts = "write log-start: 0 0"
+	)
+	for _, row := range []struct {
+		rule, epochs       string
+		confirm            []string
+		carried, confirmed string
+	}{
+		{"An entry inside a batch keeps its start", "epochs=0:15", nil, "write log-start: 0 1 t 0 15", ""},
+		{"The rest is repaired while the entry waits", "epochs=0:10", nil, noStarts, "write leader-epoch-checkpoint: 0 1 0 0"},
+		{"The user can keep the deletion", "epochs=0:10", []string{string(plan.KeepDeletion)}, "", "write log-start: 0 1 t 0 10"},
+		{"Another fault of the file is repaired without lowering the entry", "epochs=0:10,4:20,2:25", nil,
+			"write leader-epoch-checkpoint: 0 1 0 10, " + noStarts, "write leader-epoch-checkpoint: 0 1 0 0"},
+	} {
+		_, actions := drawn(t, repair.BuildOptions{Confirm: row.confirm}, log+row.epochs)
+		carried := editsOfAction(slices.DeleteFunc(slices.Clone(actions), func(a plan.Action) bool { return a.Confirm }), files)
+		confirmed := editsOfAction(slices.DeleteFunc(actions, func(a plan.Action) bool { return !a.Confirm }), files)
+		if carried != row.carried || confirmed != row.confirmed {
+			t.Errorf("%s: got %q, and after a confirmation %q", row.rule, carried, confirmed)
+		}
+	}
+}
