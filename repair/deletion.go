@@ -24,11 +24,14 @@ func (w *dirPlanner) keepsDeletion() bool {
 	return w.extent.Undecided > 0 && !w.isUnchecked && w.isWanted(plan.KeepDeletion)
 }
 
-// holdBackEarlierEpochs takes the epochs below an undecided first entry out of the file that the other actions write.
+// holdBackEarlierEpochs keeps a first entry that may be the last sign of a deletion, whichever action writes the file.
 func (w *dirPlanner) holdBackEarlierEpochs() {
-	if x := w.extent; x.IsEntryUndecided() {
+	switch x := w.extent; {
+	case x.IsEntryUndecided():
 		w.earlierEpochs = w.lineage.TruncateFromEnd(x.Undecided)
 		w.lineage = w.lineage.TruncateFromStart(x.Undecided)
+	case x.Loaded < x.EpochsFrom() && x.EpochsFrom() < x.End && !x.HasRemotePart():
+		w.lineage = w.lineage.TruncateFromStart(x.EpochsFrom())
 	}
 }
 

@@ -38,8 +38,9 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 	x.Line = p.judgeLine(c)
 	x.LeftLine = leftLine(c)
 	x.IsEmptiedByStart = c.State.Served() && p.isEmptiedByStart(c)
-	x.IsLineLost = x.IsEmptiedByStart || x.LeftLine > 0 || isLineLost(c) || wasLeftOutByStart(c) || wasLeftOutByRepair(c)
 	x.Remote = p.remotePart(c)
+	isLeftOut := wasLeftOutByStart(c) || p.staysLeftOut(c, x)
+	x.IsLineLost = x.IsEmptiedByStart || x.LeftLine > 0 || isLineLost(c) || isLeftOut
 	line, _ := lineOf(c)
 	x.Loaded = max(x.Local, line)
 	if x.HasRemotePart() && line <= x.End {
@@ -53,6 +54,7 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 	x.Latest, x.Effect = p.latestDeletion(c, &assumed)
 	if deletion := p.unlistedDeletion(c, x); deletion.IsPossible() {
 		x.IsLineLost = true
+		assumed.IsLineLost = true
 		x.Latest = deletion
 		x.Effect = extent.InDoubt
 	}
@@ -61,7 +63,7 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 	isUndone := x.Latest.IsPossible() && x.Effect == extent.Readable
 	x.NeedsDeletedEpochs = (isUndoneByStart || isUndone) && x.Remote.IsProved() && !x.HasRemotePart()
 	switch {
-	case x.Remote.IsProved() || x.HasRemotePart(): // without their epochs, consumers stop at uploaded records
+	case x.NeedsDeletedEpochs || x.HasRemotePart(): // without their epochs, Kafka deletes remote records, or consumers stop there
 	case p.isLineUndecided(c, x):
 		x.Undecided = x.Line.Offset
 	case isEntryUndecided(c, x):

@@ -164,11 +164,8 @@ func (e *lateEntry) refutation() string {
 		return ""
 	}
 	dir := e.c.Log.Partition
-	if !e.x.IsLineLost && e.p.isOnlyCompacted() {
-		changed := lists.LastOrNil(e.p.PolicyChanges())
-		if changed != nil && changed.TimeMs < e.c.TimeOfCheckpoint(dir.LogDir.LogStarts).UnixMilli() {
-			return "Kafka deletes no records of a topic that is only compacted"
-		}
+	if !e.x.IsLineLost && e.p.wasAlwaysOnlyCompacted() {
+		return "Kafka deletes no records of a topic that is only compacted"
 	}
 	written := e.c.TimeOf(dir.EpochsFile)
 	if written.IsZero() {
@@ -185,7 +182,7 @@ func (e *lateEntry) refutation() string {
 		ranLater := other.TimeOf(other.Log.HighWatermarkFile).After(reached)
 		first, ok := model.FirstEntry(other)
 		isInSync := other.State == e.c.State && other.Broker.In(last.ISR)
-		listsEarlier := ok && first.StartOffset < e.StartOffset && !e.mayHaveRemoteEpochs(other)
+		listsEarlier := ok && first.StartOffset < e.StartOffset && !e.mayHaveRemoteEpochs(other) && !e.hasLowerDeletion(other)
 		if isInSync && ranLater && listsEarlier {
 			return other.Broker.Label() + " is in sync and ran later, but has no such deletion"
 		}
@@ -206,6 +203,13 @@ func (p partition) isOnlyCompacted() bool {
 	return policy.Has(model.CompactPolicy) && !policy.Has(model.DeletePolicy)
 }
 
+// wasAlwaysOnlyCompacted is isOnlyCompacted, unless the metadata show that the topic got its policy after its creation.
+func (p partition) wasAlwaysOnlyCompacted() bool {
+	changed := lists.LastOrNil(p.PolicyChanges())
+	isLater := changed != nil && len(p.Changes) > 0 && changed.TimeMs > p.Changes[0].TimeMs+model.CopySlack.Milliseconds()
+	return p.isOnlyCompacted() && !isLater
+}
+
 // isProved reports whether no lost file would have been begun again at the entry.
 func (e *lateEntry) isProved() bool {
 	if e.isInsideBatch() && !e.mayBeDamaged() {
@@ -224,7 +228,7 @@ func (e *lateEntry) isProved() bool {
 	isProvedByLeader := e.hasLed() && !e.p.Cluster.UsesZooKeeper()
 	isSuggested := e.hasLed() || isInFirstSegment
 	isSupported := isProvedByLeader || e.isShared() || (isSuggested && !e.mayFollowStop())
-	return isSupported && !e.isContradicted() && !e.p.isOnlyCompacted()
+	return isSupported && !e.isContradicted() && !e.p.wasAlwaysOnlyCompacted()
 }
 
 // isInsideBatch reports whether the entry follows the first offset of an intact batch of its epoch. Kafka begins a new file
@@ -245,7 +249,7 @@ func (e *lateEntry) isInsideBatch() bool {
 // mayBeDamaged reports whether other inputs contradict the entry, or one flipped bit turns the log's first offset into it.
 func (e *lateEntry) mayBeDamaged() bool {
 	isServed := e.isContradicted() || e.p.isServedByLeader(e.c, e.StartOffset, e.Epoch)
-	return isServed || e.p.isOnlyCompacted() || differInOneBit(e.StartOffset, e.x.Loaded)
+	return isServed || e.p.wasAlwaysOnlyCompacted() || differInOneBit(e.StartOffset, e.x.Loaded)
 }
 
 // differInOneBit compares two offsets as a checkpoint has them.
@@ -326,6 +330,17 @@ func (e *lateEntry) isContradicted() bool {
 		}
 		return known && start < e.StartOffset && e.StartOffset <= other.Log.LogEndOffset
 	})
+}
+
+// isServedFromStart reports whether another replica contradicts the entry, and none shows that some of those records were deleted.
+func (e *lateEntry) isServedFromStart() bool {
+	return e.isContradicted() && !slices.ContainsFunc(e.others, e.hasLowerDeletion)
+}
+
+// hasLowerDeletion reports whether another replica has checkpointed a deletion of records that this one would serve without the entry.
+func (e *lateEntry) hasLowerDeletion(other *model.Copy) bool {
+	line := e.p.judgeLine(other)
+	return line.IsProved() && line.Offset > max(e.x.Loaded, model.LocalStart(other))
 }
 
 // fitsRemotePart reports whether the entry of a tiered log may be a new log start. A file that was rebuilt from the local

@@ -3,7 +3,9 @@ package logstart
 import (
 	"slices"
 
+	"kafsck/broker/clusterstate"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
@@ -46,33 +48,37 @@ func wasLeftOutByStart(c *model.Copy) bool {
 	return dir.LogDir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
 }
 
-// wasLeftOutByRepair reports whether log-start-offset-checkpoint was written after its broker had stopped, and has no line for a
-// first entry inside an epoch. A repair leaves that while the deletion is undecided.
-func wasLeftOutByRepair(c *model.Copy) bool {
+// staysLeftOut reports whether a log has a first entry inside an epoch, and no line that a lag would explain. Kafka lists
+// every tiered log. And a file that was written after the broker had stopped is from a repair, which leaves an undecided deletion.
+func (p partition) staysLeftOut(c *model.Copy, x extent.Extent) bool {
 	dir := c.Log.Partition
 	first, found := model.FirstEntry(c)
-	ranUntil := c.TimeOfCheckpoint(dir.LogDir.HighWatermarks)
-	if !found || ranUntil.IsZero() || !c.State.Served() {
+	lacksLine := c.State.Served() && dir.LogStartLine().IsLeftOut()
+	if !found || !lacksLine || !isInsideEpoch(c, first) {
 		return false
 	}
-	isLater := c.TimeOfCheckpoint(dir.LogDir.LogStarts).After(ranUntil.Add(c.Timing().LogStarts().Usual()))
-	return isLater && dir.LogStartLine().IsLeftOut() && isInsideEpoch(c, first)
+	ranUntil := c.TimeOfCheckpoint(dir.LogDir.HighWatermarks)
+	written := c.TimeOfCheckpoint(dir.LogDir.LogStarts)
+	isFromRepair := !ranUntil.IsZero() && written.After(ranUntil.Add(c.Timing().LogStarts().Usual()))
+	tiering := lists.LastOrNil(model.SettingChanges(p.Cluster.State, p.Metadata.Topic, clusterstate.RemoteStorageEnable))
+	isOverdue := !c.MayBeRunning() || (tiering != nil && written.UnixMilli() > tiering.TimeMs+model.ClockMargin.Milliseconds())
+	return isFromRepair || (x.Remote.IsProved() && !x.HasRemotePart() && isOverdue)
 }
 
 // unlistedDeletion returns a deletion that a well-formed log-start-offset-checkpoint lacks, although it was written later than
-// the copy's leader-epoch-checkpoint. Kafka leaves out a local log only if it starts at its first segment. So if no crash can
+// the copy's leader-epoch-checkpoint. Kafka leaves out a log only if it starts at its first segment. So if no crash can
 // have undone a deletion, this log has lost its line, or else its epoch file.
 func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim {
-	hasLocalStart := !x.Remote.IsPossible() && !x.IsLineWrong()
+	hasTieredLine := x.Remote.IsPossible() && !c.Log.Partition.LogStartLine().IsLeftOut()
+	hasLocalStart := !x.HasRemotePart() && !hasTieredLine && !x.IsLineWrong()
 	if x.Latest.Offset <= x.Loaded || !hasLocalStart || !isLineCurrent(c, &x) {
 		return extent.Claim{}
 	}
 	if x.Latest.IsPossible() {
-		isExplained := !c.Log.Partition.LogDir.CleanShutdown || p.mayHaveCrashed(c.Broker.ID)
-		if isExplained || !x.Latest.IsProved() {
-			return extent.Claim{}
+		if x.Latest.IsProved() && c.Log.Partition.LogDir.CleanShutdown { // another replica has that line, whatever has removed it here
+			return x.Latest
 		}
-		return x.Latest
+		return extent.Claim{}
 	}
 	x.IsLineLost = true
 	first, _ := model.FirstEntry(c)
@@ -83,7 +89,7 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 	switch {
 	case strength == extent.Proved && isCertain:
 		return extent.Claim{Offset: first.StartOffset, Strength: extent.Proved, Why: why}
-	case strength == extent.Refuted, !e.cutsEpoch(), e.isContradicted(), p.isOnlyCompacted():
+	case strength == extent.Refuted, !isInsideEpoch(c, first), e.isServedFromStart(), p.wasAlwaysOnlyCompacted():
 		return extent.Claim{}
 	}
 	return extent.Claim{Offset: first.StartOffset, Strength: extent.Possible, Why: "leader-epoch-checkpoint begins there"}

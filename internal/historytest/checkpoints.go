@@ -134,7 +134,7 @@ func keepsLoss(result *Result, f CheckpointFault, a, intact *answer) {
 }
 
 // keepsDeletions is the law that a repair of a folder among the disks restores each log start that the folder shows. Or else it
-// leaves the first epoch entry alone, and does not report success.
+// leaves the first epoch entry alone, and does not report success for a new file.
 func (h *History) keepsDeletions(result *Result, f CheckpointFault, folder string) error {
 	logDir := filepath.Dir(f.File)
 	shown := shownDeletions(filepath.Join(h.Disks, logDir), filepath.Join(h.Disks, folder))
@@ -150,12 +150,12 @@ func (h *History) keepsDeletions(result *Result, f CheckpointFault, folder strin
 		return errors.Join(err, fmt.Errorf("repair exits with %d if %v: %s", out.Code, f, out.Stderr))
 	}
 	starts := logStartsOf(filepath.Join(dir, logDir))
-	// Until a clean stop, Kafka itself leaves a well-formed file without the latest deletion.
-	_, errMarker := os.Stat(filepath.Join(dir, logDir, ".kafka_cleanshutdown"))
-	mayBeDue := errMarker != nil && bytes.HasPrefix(f.content, []byte("0\n"))
+	// A repair that leaves both files as they are makes nothing readable. Only a malformed file always needs one.
+	text, _ := os.ReadFile(filepath.Join(dir, f.File))
+	isUntouched := bytes.Equal(text, f.content) && !strings.HasPrefix(string(text), "junk")
 	for name, start := range shown {
 		_, listed := firstEpochEntry(filepath.Join(dir, logDir, name))
-		isLeftOpen := listed >= start && (out.Code != 0 || mayBeDue)
+		isLeftOpen := listed >= start && (out.Code != 0 || isUntouched)
 		if starts[name] < start && !isLeftOpen {
 			result.Violate("checkpoint/deletion-erased", "if %v, repair of %q exits with %d, and %s starts at %d with epochs from %d, although it was deleted below %d",
 				f, folder, out.Code, name, starts[name], listed, start)
