@@ -180,14 +180,24 @@ func (e *lateEntry) refutation() string {
 	}
 	for _, other := range e.others {
 		ranLater := other.TimeOf(other.Log.HighWatermarkFile).After(reached)
-		first, ok := model.FirstEntry(other)
 		isInSync := other.State == e.c.State && other.Broker.In(last.ISR)
-		listsEarlier := ok && first.StartOffset < e.StartOffset && !e.mayHaveRemoteEpochs(other) && !e.hasLowerDeletion(other)
-		if isInSync && ranLater && listsEarlier {
+		if isInSync && ranLater && e.isLackedBy(other) {
 			return other.Broker.Label() + " is in sync and ran later, but has no such deletion"
 		}
 	}
 	return ""
+}
+
+// isLackedBy reports whether the epoch file of another replica shows that it has no deletion of the records before the entry.
+func (e *lateEntry) isLackedBy(other *model.Copy) bool {
+	first, found := model.FirstEntry(other)
+	listsEarlier := found && first.StartOffset < e.StartOffset && !e.mayHaveRemoteEpochs(other)
+	return listsEarlier && !e.hasOtherRecords(other) && !e.hasLowerDeletion(other)
+}
+
+// hasOtherRecords reports whether another replica has forked before the entry, so that it says nothing about those records.
+func (e *lateEntry) hasOtherRecords(other *model.Copy) bool {
+	return other.Log.DivergesFrom(e.c.Log) && other.Log.SharedEnd(e.c.Log) < e.StartOffset
 }
 
 // mayHaveRemoteEpochs reports whether another replica can have begun again after the entry was written in the remote part. Such
@@ -328,7 +338,8 @@ func (e *lateEntry) isContradicted() bool {
 			start = max(start, first.StartOffset)
 			known = true
 		}
-		return known && start < e.StartOffset && e.StartOffset <= other.Log.LogEndOffset
+		hasOffset := e.StartOffset <= other.Log.LogEndOffset && !e.hasOtherRecords(other)
+		return known && start < e.StartOffset && hasOffset
 	})
 }
 
