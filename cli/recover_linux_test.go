@@ -148,39 +148,45 @@ func TestRecoverAsksForAMissingNode(t *testing.T) {
 // Whatever happens to one request, no start is advised, and the next run has the result of an undisturbed one.
 func TestRecoverSurvivesCutsAndKills(t *testing.T) {
 	t.Parallel()
-	undisturbed := afterSmallPowerCut(t)
+	cluster, host, other, disk, start := afterSmallPowerCut, "kafka-3", "kafka-4", "broker-3", startSmall
+	if fixture.Exhaustive() { // these brokers have two disks
+		cluster, host, other, disk, start = afterPowerCut, "kafka-1", "kafka-2", "broker-1/d1", startAll
+	}
+	undisturbed := cluster(t)
 	original := copyOf(t, undisturbed.cluster)
 	undisturbed.recover(exit.Findings, "--yes")
 	want := contentsOf(t, undisturbed.cluster)
-	faults := map[string]string{
-		"unreachable":   `echo "No route to host" >&2; exit 255`,
-		"silent":        `exit 0`,
-		"request cut":   `head -c $((request == 3 ? 2000 : 40)) | serve`,
-		"answer cut":    `serve | head -c -9`,
-		"answer lost":   `serve | head -c 20`,
-		"killed before": `kill -9 $PPID`,
-		"killed after":  `serve >/dev/null; kill -9 $PPID`,
+	for name, fault := range map[string]struct {
+		script string
+		usual  int // the request that an ordinary run disturbs, or 0
+	}{
+		"unreachable":   {`echo "No route to host" >&2; exit 255`, 0},
+		"silent":        {`exit 0`, 0},
+		"request cut":   {`head -c $((request == 3 ? 2000 : 40)) | serve`, 0},
+		"answer cut":    {`serve | head -c -9`, 2},
+		"answer lost":   {`serve | head -c 20`, 3},
+		"killed before": {`kill -9 $PPID`, 0},
+		"killed after":  {`serve >/dev/null; kill -9 $PPID`, 1},
 		// The node's kafsck is killed as soon as it has begun to change the directory.
-		"node killed": `[ $request = 3 ] || exit; exec 3<&0; eval "exec $command" <&3 >/dev/null & ` +
-			`until set -- "$cluster"/broker-3/` + logdir.UnfinishedRepair + `*; [ -e "$1" ] || [ $((n += 1)) -gt 50000 ]; do :; done; kill -9 $!`,
-	}
-	for name, fault := range faults {
+		"node killed": {`[ $request = 3 ] || exit; exec 3<&0; eval "exec $command" <&3 >/dev/null & ` +
+			`until set -- "$cluster"/` + disk + "/" + logdir.UnfinishedRepair + `*; [ -e "$1" ] || [ $((n += 1)) -gt 50000 ]; do :; done; kill -9 $!`, 3},
+	} {
 		for request := 1; request <= 3; request++ {
-			if !fixture.Exhaustive() && !slices.Contains([]string{"answer cut 2", "answer lost 3", "killed after 1", "node killed 3"}, fmt.Sprint(name, " ", request)) {
+			if !fixture.Exhaustive() && request != fault.usual {
 				continue
 			}
 			t.Run(fmt.Sprint(name, " ", request), func(t *testing.T) {
 				t.Parallel()
 				f := fleetOf(t, copyOf(t, original))
-				f.hook(fmt.Sprintf(`request=%d cluster=%s; if [ $host = kafka-3 ] && [ $(grep -c ^kafka-3 "$desk/requests") -ge $request ]; then %s; exit; fi`,
-					request, visible.Word(f.cluster), fault))
+				f.hook(fmt.Sprintf(`request=%d cluster=%s; if [ $host = %s ] && [ $(grep -c "^$host" "$desk/requests") -ge $request ]; then %s; exit; fi`,
+					request, visible.Word(f.cluster), host, fault.script))
 				if strings.HasPrefix(name, "killed") {
 					f.requires(f.recover(-1, "--yes"), noStart)
 				} else {
-					f.requires(f.recover(exit.Incomplete, "--yes"), "kafka-3: ", "!kafka-4: ", noStart)
+					f.requires(f.recover(exit.Incomplete, "--yes"), host+": ", "!"+other+": ", noStart)
 				}
 				f.hook("")
-				f.requires(f.recover(exit.Findings, "--yes"), startSmall)
+				f.requires(f.recover(exit.Findings, "--yes"), start)
 				requireSameContents(t, "after the second run", contentsOf(t, f.cluster), want)
 			})
 		}

@@ -29,8 +29,14 @@ func draw() uint64 {
 // IsDrawn reports whether the cases of this run are drawn.
 func IsDrawn() bool { return draw() != 0 }
 
+// mostDrawn limits the seeds of one draw, so that each sweep gets its turn within a few minutes.
+const mostDrawn = 200
+
 // Seeds returns count seeds in a row, from first on or from the drawn number on. KAFSCK_SEED, such as 7 or 41-540, overrides both.
 func Seeds(t testing.TB, first uint64, count int) (seeds []uint64) {
+	if IsDrawn() {
+		count = min(count, mostDrawn)
+	}
 	first = cmp.Or(draw(), first)
 	end := first + uint64(count)
 	if given := os.Getenv("KAFSCK_SEED"); given != "" {
