@@ -57,13 +57,17 @@ func (x *pathRepair) beginAgain(ctx context.Context, old *session) error {
 // confirmable returns the values of --confirm. Whether a log is patched or moved depends on the cluster, so the name of the
 // action that a plan lacks is no mistake. Whoever allows the move allows the patch that replaces it.
 func (x *pathRepair) confirmable(p *plan.Plan) []string {
-	if x.req.Bootstrap == "" {
-		return x.confirm
+	var optional []plan.Kind
+	if x.req.Bootstrap != "" {
+		optional = append(optional, plan.Refetch, plan.TakeRange)
+	}
+	if slices.ContainsFunc(p.Unconfirmed(), (*plan.Action).UndoesDeletion) { // the printed command covers all partitions
+		optional = append(optional, plan.RewriteEpochs, plan.FixLine)
 	}
 	names := lists.Without(x.confirm, func(name string) bool {
 		kind := plan.Kind(name)
 		isPlanned := slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Kind == kind })
-		return !isPlanned && (kind == plan.Refetch || kind == plan.TakeRange)
+		return !isPlanned && slices.Contains(optional, kind)
 	})
 	for _, a := range p.Actions {
 		if a.Confirm && slices.Contains(x.confirm, string(plan.Refetch)) && p.TakesFromLeader(a.Partition) {

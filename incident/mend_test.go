@@ -92,7 +92,7 @@ func TestMetaLines(t *testing.T) {
 	}
 	before := string(tree["broker-1/meta.properties"].Data)
 	f := only(t, checked(t, incident.Options{}, with(tree, broken, t)), finding.Code("meta-properties-missing"))
-	said := claims(f)
+	said := strings.Join(f.Content, "\n")
 	for line := range strings.Lines(before) {
 		line = strings.TrimSpace(line)
 		if strings.HasPrefix(line, "#") || line == "" {

@@ -39,7 +39,7 @@ func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
 	}
 	switch {
 	case e.err != nil && e.link && refusedLink(e.err):
-		file.Err = e.linkError()
+		file.Err = f.linkError(e)
 	case e.err != nil:
 		file.Err = plainError(e.err)
 	}

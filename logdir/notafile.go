@@ -3,20 +3,21 @@ package logdir
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"slices"
 )
 
-// ErrInPlaceOfCheckpoint matches the failed read of a directory or a dangling link that has the name of a checkpoint.
-var ErrInPlaceOfCheckpoint = errors.New("it is in the place of a checkpoint")
+// errInPlaceOfCheckpoint matches the failed read of a directory or a dangling link that has the name of a checkpoint.
+var errInPlaceOfCheckpoint = errors.New("it is in the place of a checkpoint")
 
 // inPlaceOfCheckpoint keeps the text of the error.
 type inPlaceOfCheckpoint struct{ error }
 
-func (e inPlaceOfCheckpoint) Unwrap() []error { return []error{e.error, ErrInPlaceOfCheckpoint} }
+func (e inPlaceOfCheckpoint) Unwrap() []error { return []error{e.error, errInPlaceOfCheckpoint} }
 
 // IsInPlaceOfCheckpoint reports whether a directory or a dangling link has the name of a checkpoint. The receiver may be nil.
 func (f *File) IsInPlaceOfCheckpoint() bool {
-	return f != nil && errors.Is(f.Err, ErrInPlaceOfCheckpoint)
+	return f != nil && errors.Is(f.Err, errInPlaceOfCheckpoint)
 }
 
 func isCheckpointName(name string) bool {
@@ -25,10 +26,18 @@ func isCheckpointName(name string) bool {
 }
 
 // linkError is the error of an entry whose link cannot or must not be followed.
-func (e *entry) linkError() error {
-	err := notFollowed(e.err)
-	if errors.Is(e.err, fs.ErrNotExist) && isCheckpointName(e.name) {
-		return inPlaceOfCheckpoint{err}
+func (f *folder) linkError(e *entry) error {
+	cause := e.err
+	if !isCheckpointName(e.name) {
+		return notFollowed(cause)
 	}
-	return err
+	if leavesTree(cause) && f.in.host != "" { // the tree does not look outside itself, even for a target that is not there
+		if _, err := os.Stat(f.in.hostPath(f.nameOf(e.name))); errors.Is(err, fs.ErrNotExist) {
+			cause = err
+		}
+	}
+	if errors.Is(cause, fs.ErrNotExist) {
+		return inPlaceOfCheckpoint{notFollowed(cause)}
+	}
+	return notFollowed(cause)
 }

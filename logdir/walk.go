@@ -137,7 +137,7 @@ func (d *discovery) report(f *folder) {
 		}
 		err := e.err
 		if e.link && refusedLink(err) {
-			err = e.linkError()
+			err = f.linkError(e)
 		}
 		d.fail(f.shownOf(e.name), err)
 	}

@@ -19,6 +19,7 @@ func (w *dirPlanner) fixCheckpointLines() {
 		return
 	}
 	w.fixLogStart()
+	w.keepPendingDeletion()
 	w.lowerDifferingStart()
 	for _, l := range []struct {
 		code   finding.Code
@@ -69,6 +70,7 @@ func (w *dirPlanner) fixLogStart() {
 	a := plan.Action{Kind: plan.FixLine, Effects: start.Effects}
 	if w.extent.Undecided == line && start.Offset < line {
 		w.leaveToUser(&a, start.Offset)
+		why = "leader-epoch-checkpoint begins earlier"
 	}
 	w.setLine(&a, plan.LogStarts, start.Offset)
 	w.add(a, list, fmt.Sprintf("%s: sets %s to %d", plan.LogStarts, w.p.Name, start.Offset), why, a.Caution)

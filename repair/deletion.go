@@ -1,12 +1,14 @@
 package repair
 
 import (
+	"fmt"
 	"slices"
 
 	"kafsck/epoch"
 	"kafsck/incident/finding"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
+	"kafsck/logdir/extent"
 	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 )
@@ -70,7 +72,9 @@ func (w *dirPlanner) leaveToUser(a *plan.Action, from int64) {
 	to := min(w.extent.Undecided, w.end)
 	a.Confirm = true
 	a.Effects = []plan.Effect{{Kind: plan.RecordsReturn, Dir: assemble.DirName(w.dir), From: from, To: to}}
-	a.Caution = "if a client had deleted " + words.Offsets(from, to) + ", choose " + string(plan.KeepDeletion) + " instead"
+	if !w.isWanted(a.Kind) {
+		a.Caution = "if a client had deleted " + words.Offsets(from, to) + ", choose " + string(plan.KeepDeletion) + " instead"
+	}
 }
 
 // cutEpochsAtLine keeps a deletion that only log-start-offset-checkpoint shows.
@@ -80,4 +84,19 @@ func (w *dirPlanner) cutEpochsAtLine(repairs []*locatedFinding) {
 	w.startAt(line)
 	a := plan.Action{Kind: plan.KeepDeletion, Confirm: true, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
 	w.add(a, repairs, "leader-epoch-checkpoint with "+describeEpochs(w.lineage))
+}
+
+// keepPendingDeletion writes the line of a deletion that a crash has kept the broker from checkpointing. A log whose lost line
+// an earlier repair has left undecided can look the same.
+func (w *dirPlanner) keepPendingDeletion() {
+	x := w.extent
+	isPending := x.Effect == extent.InDoubt && !x.IsLineLost && !x.IsLineWrong()
+	isInLog := !x.HasRemotePart() && x.Latest.Offset <= w.end
+	if !isPending || !isInLog || !w.isWanted(plan.KeepDeletion) {
+		return
+	}
+	w.startAt(x.Latest.Offset)
+	a := plan.Action{Kind: plan.KeepDeletion, Confirm: true}
+	w.setLine(&a, plan.LogStarts, x.Latest.Offset)
+	w.add(a, nil, fmt.Sprintf("the start %d of %s to %s", x.Latest.Offset, w.p.Name, plan.LogStarts))
 }

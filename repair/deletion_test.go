@@ -34,3 +34,14 @@ func TestAnUndecidedFirstEntryIsLeftToTheUser(t *testing.T) {
 		}
 	}
 }
+
+func TestADeletionThatIsStillDueCanBeKept(t *testing.T) {
+	t.Parallel()
+	const log = "0-9 10-19 20-29 epochs=0:10 logstart=5"
+	for confirm, want := range map[plan.Kind]string{plan.RewriteEpochs: "", plan.KeepDeletion: "log-start=10"} {
+		_, actions := drawn(t, repair.BuildOptions{Confirm: []string{string(confirm)}}, log)
+		if got := editsOfAction(actions, "l*-checkpoint"); got != want {
+			t.Errorf("with %s: got %q, want %q", confirm, got, want)
+		}
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/incident/model"
 	"kafsck/logdir/extent"
 )
@@ -39,7 +38,7 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 	x.LeftLine = leftLine(c)
 	x.IsEmptiedByStart = c.State.Served() && p.isEmptiedByStart(c)
 	x.Remote = p.remotePart(c)
-	isLeftOut := wasLeftOutByStart(c) || p.staysLeftOut(c, x)
+	isLeftOut := wasLeftOutByStart(c) || p.lacksTieredLine(c, x)
 	x.IsLineLost = x.IsEmptiedByStart || x.LeftLine > 0 || isLineLost(c) || isLeftOut
 	line, _ := lineOf(c)
 	x.Loaded = max(x.Local, line)
@@ -66,22 +65,16 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 	case x.NeedsDeletedEpochs || x.HasRemotePart(): // without their epochs, Kafka deletes remote records, or consumers stop there
 	case p.isLineUndecided(c, x):
 		x.Undecided = x.Line.Offset
-	case isEntryUndecided(c, x):
+	case isEntryUndecided(x):
 		x.Undecided = x.Latest.Offset
 	}
 	return x
 }
 
-// isEntryUndecided reports whether a log has lost its line, and its first entry lies inside an epoch without proving a deletion.
-func isEntryUndecided(c *model.Copy, x extent.Extent) bool {
-	first, found := model.FirstEntry(c)
-	isUnproved := found && x.Latest.Strength == extent.Possible && x.Latest.Offset == first.StartOffset
-	return isUnproved && x.IsLineLost && isInsideEpoch(c, first)
-}
-
-// isInsideEpoch reports whether the record before an entry has the epoch of that entry.
-func isInsideEpoch(c *model.Copy, e epoch.Entry) bool {
-	return e.StartOffset <= c.Log.LogEndOffset && c.Log.Epochs().At(e.StartOffset-1) == e.Epoch
+// isEntryUndecided reports whether a log has lost its line, and its first entry shows a deletion without proving it.
+func isEntryUndecided(x extent.Extent) bool {
+	isUnproved := x.Listed.IsPossible() && x.Latest.Strength == extent.Possible && x.Latest.Offset == x.Listed.Offset
+	return isUnproved && x.IsLineLost && x.Latest.Offset <= x.End
 }
 
 // lineOf returns a copy's line in log-start-offset-checkpoint, whatever it says.

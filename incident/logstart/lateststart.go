@@ -228,8 +228,8 @@ func (e *lateEntry) isProved() bool {
 	if !e.x.IsLineLost {
 		return (e.cutsEpoch() && e.hasLed()) || (e.isShared() && !e.isContradicted())
 	}
-	if !e.cutsEpoch() {
-		return false
+	if !e.cutsEpoch() { // a new epoch can have begun here since, while another replica still has the entry of the deletion
+		return e.isShared() && !e.mayBeDamaged()
 	}
 	// The segments below a real log start are soon deleted, whereas a follower appends to the last one.
 	segments := e.c.Log.Segments

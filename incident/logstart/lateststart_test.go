@@ -41,6 +41,8 @@ func TestWhatProvesADeletionWithoutItsLine(t *testing.T) {
 		{"A new file can begin between two batches", follower + "epochs 0:10" + junkStarts, "undecided"},
 		{"Or a well-formed file has lost that line", follower + "epochs 0:10" + noStarts, "undecided"},
 		{"A malformed file that has the line decides", follower + "epochs 0:10 ; file ../log-start-offset-checkpoint hex=efbbbf300a310a7420302031300a", "proved"},
+		{"An entry at a new epoch may follow a deletion of all records", follower + "epochs 2:30" + junkStarts, "undecided"},
+		{"A replica that has not seen that epoch proves it", "replica 1 e0:0..30 ; epochs 0:30" + junkStarts + " ; " + follower + "epochs 2:30" + junkStarts, "proved"},
 		{"An entry with another epoch than its batch is damaged", follower + "epochs 3:15" + noStarts, "none"},
 		{"So is one that another replica contradicts", "replica 1 e0:0..30 ; clean ; " + follower + "epochs 0:15" + noStarts, "none"},
 		{"An epoch file can miss a deletion during the shutdown", follower + "epochs 0:0 ; logstart 15", "undecided"},

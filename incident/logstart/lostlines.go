@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/epoch"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -48,21 +49,17 @@ func wasLeftOutByStart(c *model.Copy) bool {
 	return dir.LogDir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
 }
 
-// staysLeftOut reports whether a log has a first entry inside an epoch, and no line that a lag would explain. Kafka lists
-// every tiered log. And a file that was written after the broker had stopped is from a repair, which leaves an undecided deletion.
-func (p partition) staysLeftOut(c *model.Copy, x extent.Extent) bool {
-	dir := c.Log.Partition
+// lacksTieredLine reports whether a tiered log has a first entry inside an epoch, and no line although Kafka lists every such log.
+func (p partition) lacksTieredLine(c *model.Copy, x extent.Extent) bool {
+	line := c.Log.Partition.LogStartLine()
+	isTiered := c.State.Served() && x.Remote.IsProved() && !x.HasRemotePart()
 	first, found := model.FirstEntry(c)
-	lacksLine := c.State.Served() && dir.LogStartLine().IsLeftOut()
-	if !found || !lacksLine || !isInsideEpoch(c, first) {
+	isCut := found && isInsideEpoch(c, first)
+	if !isTiered || !isCut || !line.IsLeftOut() {
 		return false
 	}
-	ranUntil := c.TimeOfCheckpoint(dir.LogDir.HighWatermarks)
-	written := c.TimeOfCheckpoint(dir.LogDir.LogStarts)
-	isFromRepair := !ranUntil.IsZero() && written.After(ranUntil.Add(c.Timing().LogStarts().Usual()))
 	tiering := lists.LastOrNil(model.SettingChanges(p.Cluster.State, p.Metadata.Topic, clusterstate.RemoteStorageEnable))
-	isOverdue := !c.MayBeRunning() || (tiering != nil && written.UnixMilli() > tiering.TimeMs+model.ClockMargin.Milliseconds())
-	return isFromRepair || (x.Remote.IsProved() && !x.HasRemotePart() && isOverdue)
+	return !c.MayBeRunning() || (tiering != nil && c.TimeOf(line.File).Add(-model.ClockMargin).UnixMilli() > tiering.TimeMs)
 }
 
 // unlistedDeletion returns a deletion that a well-formed log-start-offset-checkpoint lacks, although it was written later than
@@ -80,6 +77,9 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 		}
 		return extent.Claim{}
 	}
+	if !x.Listed.IsPossible() || p.keepsSegmentBelow(c, x.Latest.Offset) {
+		return extent.Claim{}
+	}
 	x.IsLineLost = true
 	first, _ := model.FirstEntry(c)
 	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.Witnesses(c)}
@@ -89,10 +89,20 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 	switch {
 	case strength == extent.Proved && isCertain:
 		return extent.Claim{Offset: first.StartOffset, Strength: extent.Proved, Why: why}
-	case strength == extent.Refuted, !isInsideEpoch(c, first), e.isServedFromStart(), p.wasAlwaysOnlyCompacted():
+	case strength == extent.Refuted, first.StartOffset > x.End, e.isServedFromStart(), p.wasAlwaysOnlyCompacted():
 		return extent.Claim{}
 	}
 	return extent.Claim{Offset: first.StartOffset, Strength: extent.Possible, Why: "leader-epoch-checkpoint begins there"}
+}
+
+// keepsSegmentBelow reports whether a copy has a segment that ends by its first entry, although its broker ran long after it had
+// written that entry. Retention deletes such a segment at its next check.
+func (p partition) keepsSegmentBelow(c *model.Copy, entry int64) bool {
+	dir := c.Log.Partition
+	written := c.TimeOf(dir.EpochsFile)
+	intervalMs := p.Config().OnBroker(c.Broker.ID).Get("log.retention.check.interval.ms").Int()
+	hasRunSince := !written.IsZero() && c.TimeOfCheckpoint(dir.LogDir.HighWatermarks).Sub(written).Milliseconds()/2 > intervalMs
+	return hasRunSince && model.SegmentBase(c.Log, entry) > model.LocalStart(c)
 }
 
 // leftLine returns Extent.LeftLine. Kafka reads only the checkpoints of the disk on which it finds a log. A running broker
@@ -185,4 +195,9 @@ func hasLostDigits(c *model.Copy) bool {
 
 func hasUnreadLogStarts(dir *logdir.LogDir) bool {
 	return slices.ContainsFunc(dir.Unknown, func(f *logdir.File) bool { return f.Kind == logdir.KindLogStarts })
+}
+
+// isInsideEpoch reports whether the record before an entry has the epoch of that entry.
+func isInsideEpoch(c *model.Copy, e epoch.Entry) bool {
+	return e.StartOffset <= c.Log.LogEndOffset && c.Log.Epochs().At(e.StartOffset-1) == e.Epoch
 }

@@ -43,12 +43,10 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 			f.Next = f.ByHand + " Or add another disk of this broker to the inputs. Then kafsck repair plan writes the file (this needs --confirm)."
 			continue
 		}
-		f.AddClaim("the file's contents, reconstructed from the other inputs:")
 		for _, l := range lines {
-			f.AddClaim("%s (%s)", l.setting, l.source)
 			f.Content = append(f.Content, "# "+l.source, l.setting)
 		}
-		f.Next = words.If(d.MetaFile != nil, "Move the damaged file away, and write", "Write") + " a new meta.properties with the lines that kafsck check shows, owned by the broker's user."
+		f.Next = words.If(d.MetaFile != nil, "Move the damaged file away, and write", "Write") + " a new meta.properties with the lines in the steps of kafsck check, owned by the broker's user."
 	}
 }
 

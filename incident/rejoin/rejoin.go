@@ -61,8 +61,9 @@ func describe(p *model.Partition, c *model.Copy) model.OwnLog {
 	if x.IsShort || (x.AtStart != model.FindsIntact && x.AtStart != model.Misreads) {
 		x.UnreadISR = model.UnreadISR(p)
 	}
-	// Without that file, nothing shows whether it was Kafka that deleted the oldest segments.
-	lacksProofOfStart := dir.EpochsFile == nil && c.Extent().Local > 0 && !c.Extent().HasRemotePart()
+	// Without that file or a line, nothing shows whether it was Kafka that deleted the oldest segments.
+	extent := c.Extent()
+	lacksProofOfStart := dir.EpochsFile == nil && extent.Local > extent.ProvedDeletion() && !extent.HasRemotePart()
 	x.MayLackOldest = x.Standing != model.OnlyReplica && (x.MayLackOldest || lacksProofOfStart)
 	if x.Standing == model.HasInSyncPeer && p.Compacted() && !c.Log.Empty() {
 		x.KeepsTombstonesMs = new(p.Config().OnBroker(c.Broker.ID).Get(clusterstate.DeleteRetentionMs).Int())

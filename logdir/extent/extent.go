@@ -62,7 +62,7 @@ type Extent struct {
 	Latest Claim
 	// Effect says whether consumers get the records between Loaded and Latest.
 	Effect Effect
-	// Undecided is the offset below which either the line or a first entry inside an epoch shows a deletion, while the other file
+	// Undecided is the offset below which either the line or the first epoch entry shows a deletion, while the other file
 	// lacks it, and no input proves which of them is right. Otherwise it is 0.
 	Undecided int64
 	// NeedsDeletedEpochs is set for a tiered log whose last or next start undoes Latest. Consumers stop at an uploaded record whose

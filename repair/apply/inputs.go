@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"kafsck/format/bundle"
-	"kafsck/incident/finding"
 	"kafsck/internal/rofs"
 	"kafsck/internal/words"
 	"kafsck/logdir"
@@ -245,7 +244,7 @@ func (w *walk) folder(dir, name string) (err error) {
 			if err := w.folder(path.Join(dir, e.Name()), child); err != nil {
 				return err
 			}
-		case slices.ContainsFunc(w.l.plan.Left, func(l plan.Left) bool { return l.Code == string(finding.CheckpointNotAFile) && l.File == child }):
+		case w.isInPlaceOfCheckpoint(child):
 		case !e.Type().IsRegular():
 			return refused("%s is a symbolic link or a special file, which a repair cannot copy. Copy the directory so that it has only regular files (cp -aL follows links), "+
 				"and plan again; nothing was written", path.Join(r.Path, dir, e.Name()))

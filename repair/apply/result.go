@@ -9,8 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/incident/finding"
+	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/repair/plan"
 )
 
 // result opens the result of one root as a separate logdir.Case.
@@ -49,7 +52,7 @@ func (x *run) resultOrInput(r *root) (c *logdir.Case, err error) {
 		err = addLogStarts(c, r)
 	}
 	if err == nil {
-		err = firstObstacle(c.Errors)
+		err = x.firstObstacle(c.Errors)
 	}
 	if err != nil && c != nil {
 		c.Close()
@@ -82,25 +85,30 @@ func addLogStarts(result *logdir.Case, r *root) error {
 // firstObstacle returns the first failed read that prevents verification. Bad sectors are ignored, because they read as
 // zeros and are judged like any other damage. So is a partition's text file without read permission, because no plan
 // changes that partition, and whatever is in the place of a checkpoint.
-func firstObstacle(failed []logdir.PathError) error {
+func (x *run) firstObstacle(failed []logdir.PathError) error {
 	for _, e := range failed {
 		ofPartition := path.Base(e.Path) == "leader-epoch-checkpoint" || path.Base(e.Path) == "partition.metadata"
 		isDenied := ofPartition && errors.Is(e, fs.ErrPermission)
-		if !rofs.IsBadSectors(e) && !isDenied && !errors.Is(e, logdir.ErrInPlaceOfCheckpoint) {
+		if !rofs.IsBadSectors(e) && !isDenied && !x.isInPlaceOfCheckpoint(e.Path) {
 			return e
 		}
 	}
 	return nil
 }
 
-// firstError returns the first failed read, unless a directory or a dangling link is in the place of a checkpoint. No plan changes that.
-func firstError(failed []logdir.PathError) error {
-	for _, e := range failed {
-		if !errors.Is(e, logdir.ErrInPlaceOfCheckpoint) {
-			return e
-		}
+// firstError returns the first failed read, apart from those that the plan leaves in the place of a checkpoint.
+func (x *run) firstError(failed []logdir.PathError) error {
+	if e, found := lists.Find(failed, func(e logdir.PathError) bool { return !x.isInPlaceOfCheckpoint(e.Path) }); found {
+		return e
 	}
 	return nil
+}
+
+// isInPlaceOfCheckpoint reports whether the plan names a path as a directory or a dangling link, which it leaves as it is.
+func (x *run) isInPlaceOfCheckpoint(name string) bool {
+	return slices.ContainsFunc(x.l.plan.Left, func(l plan.Left) bool {
+		return l.Code == string(finding.CheckpointNotAFile) && strings.HasSuffix("/"+name, "/"+l.File)
+	})
 }
 
 // dirOf is the slash path of a partition directory below its root.

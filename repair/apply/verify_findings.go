@@ -34,7 +34,7 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 	}
 	defer c.Close()
 	inc := incident.Open(c, x.judging(r, partitions))
-	if err := firstError(inc.Errors); err != nil {
+	if err := x.firstError(inc.Errors); err != nil {
 		return err
 	}
 	whole, all := x.mended(r, ""), slices.Clone(inc.Findings())
@@ -44,7 +44,7 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		}
 	}
 	for p := range inc.Partitions(ctx) {
-		if err := firstError(p.Errors); err != nil {
+		if err := x.firstError(p.Errors); err != nil {
 			return err
 		}
 		codes := x.mended(r, p.Name)

@@ -103,7 +103,7 @@ func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string
 		defer c.Close()
 	}
 	if err == nil {
-		err = firstObstacle(c.Errors)
+		err = x.firstObstacle(c.Errors)
 	}
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string
 	opt := x.judging(r, partitions)
 	opt.Stopped = asStopped
 	inc := incident.Open(c, opt)
-	if err := firstObstacle(inc.Errors); err != nil {
+	if err := x.firstObstacle(inc.Errors); err != nil {
 		return nil, err
 	}
 	had := map[newFinding]int{}
@@ -122,7 +122,7 @@ func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string
 	}
 	count(inc.Findings())
 	for p := range inc.Partitions(ctx) {
-		if err := firstObstacle(p.Errors); err != nil {
+		if err := x.firstObstacle(p.Errors); err != nil {
 			return nil, err
 		}
 		count(p.Findings)

@@ -71,7 +71,7 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	if err != nil {
 		return err
 	}
-	if err := firstError(started.Errors); err != nil {
+	if err := x.firstError(started.Errors); err != nil {
 		return err
 	}
 	if started.Outcome != broker.OK {
@@ -155,7 +155,7 @@ func (x *run) verifyPartition(ctx context.Context, r *root, p *broker.StartedPar
 	dir := dirOf(r, p.Partition)
 	name := path.Join(r.Name, dir)
 	promise := x.l.promiseOf(r, dir)
-	if p.Skipped || (promise == nil && p.Partition.EpochsFile.IsInPlaceOfCheckpoint()) {
+	if p.Skipped || (promise == nil && x.isInPlaceOfCheckpoint(dir+"/leader-epoch-checkpoint")) {
 		return nil
 	}
 	if p.Err != nil {
