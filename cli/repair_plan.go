@@ -19,6 +19,7 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -262,7 +263,7 @@ func (o *repairPlanOptions) build(ctx context.Context, work *planning, cuts, sca
 		Refetch: refetches,
 		Leaders: o.leaders,
 		Kafsck:  version(), Kafka: s.req.KafkaOrLatest(), KafkaNamed: s.req.NamesKafka(), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Confirm: o.confirm, Truncate: cuts, Rescan: scans, Findings: s.findings,
-		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(o.only)+len(cuts)+len(scans) == 0,
+		Typed: s.paths.Typed, MissingFiles: o.inPlace, EpochsFirst: o.epochsFirst, Controllers: o.voters, SpareRunning: len(lists.Without(o.only, decidesOnDeletion))+len(cuts)+len(scans) == 0,
 		LeavesToStart: func(p *model.Partition, f *finding.Finding) bool {
 			isLeft := o.inPlace && !namesActions && starts.IsLeftToStart(p, f)
 			isReplaced := p.Asked != nil && p.Asked.Outcome == model.AskedOtherTopic
@@ -360,4 +361,9 @@ func parseReplica(t *repair.Truncation, name string) bool {
 	dir, err := logdir.ParseDirName(name)
 	t.Topic, t.Partition = dir.Topic, dir.Partition
 	return err == nil && dir.State == logdir.Live
+}
+
+// decidesOnDeletion reports whether a value of --only can be the answer to a step on a deletion of records, which names no broker.
+func decidesOnDeletion(name string) bool {
+	return slices.Contains([]plan.Kind{plan.KeepDeletion, plan.RewriteEpochs, plan.FixLine}, plan.Kind(name))
 }

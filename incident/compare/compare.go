@@ -90,7 +90,7 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 		if d.Kind == diff.Compaction && !opt.All {
 			continue
 		}
-		if d.Kind == diff.MissingRange && d.To <= p.DeletedOnBoth(a, b) {
+		if (d.Kind == diff.MissingRange || d.Kind == diff.EpochFork) && d.To <= p.DeletedOnBoth(a, b) {
 			continue
 		}
 		superseded := d.Kind == diff.SameEpochConflict && p.CompactedAt(d.To-1) && diff.Superseded(a.Content(), b.Content(), d.From, d.To)

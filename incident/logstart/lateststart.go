@@ -290,7 +290,7 @@ func (e *lateEntry) mayBeUndone() bool {
 	if e.x.IsLineLost || e.x.HasRemotePart() || e.x.Remote.IsProved() { // without their epochs, consumers stop at uploaded records
 		return false
 	}
-	if !e.cutsEpoch() || e.p.LatestEpoch() <= e.Epoch {
+	if (!e.cutsEpoch() && !e.isShared()) || e.p.LatestEpoch() <= e.Epoch {
 		return false
 	}
 	runs := e.p.Cluster.Runs[e.c.Broker.ID]
@@ -331,21 +331,21 @@ func (e *lateEntry) isSharedBy(other *model.Copy) bool {
 }
 
 // isContradicted reports whether another replica has the entry's offset, and lists earlier ones.
-func (e *lateEntry) isContradicted() bool {
-	return slices.ContainsFunc(e.others, func(other *model.Copy) bool {
-		start, known := checkpointedStart(other)
-		if first, ok := model.FirstEntry(other); ok {
-			start = max(start, first.StartOffset)
-			known = true
-		}
-		hasOffset := e.StartOffset <= other.Log.LogEndOffset && !e.hasOtherRecords(other)
-		return known && start < e.StartOffset && hasOffset
-	})
+func (e *lateEntry) isContradicted() bool { return slices.ContainsFunc(e.others, e.isContradictedBy) }
+
+func (e *lateEntry) isContradictedBy(other *model.Copy) bool {
+	start, known := checkpointedStart(other)
+	if first, ok := model.FirstEntry(other); ok {
+		start = max(start, first.StartOffset)
+		known = true
+	}
+	return known && start < e.StartOffset && e.StartOffset <= other.Log.LogEndOffset
 }
 
 // isServedFromStart reports whether another replica contradicts the entry, and none shows that some of those records were deleted.
 func (e *lateEntry) isServedFromStart() bool {
-	return e.isContradicted() && !slices.ContainsFunc(e.others, e.hasLowerDeletion)
+	serves := func(other *model.Copy) bool { return e.isContradictedBy(other) && !e.hasOtherRecords(other) }
+	return slices.ContainsFunc(e.others, serves) && !slices.ContainsFunc(e.others, e.hasLowerDeletion)
 }
 
 // hasLowerDeletion reports whether another replica has checkpointed a deletion of records that this one would serve without the entry.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
-	"kafsck/epoch"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -49,12 +48,12 @@ func wasLeftOutByStart(c *model.Copy) bool {
 	return dir.LogDir.CleanShutdown && c.Log.HighWatermark != nil && lacksLines
 }
 
-// lacksTieredLine reports whether a tiered log has a first entry inside an epoch, and no line although Kafka lists every such log.
+// lacksTieredLine reports whether a tiered log has a late first entry, and no line although Kafka lists every such log.
 func (p partition) lacksTieredLine(c *model.Copy, x extent.Extent) bool {
 	line := c.Log.Partition.LogStartLine()
 	isTiered := c.State.Served() && x.Remote.IsProved() && !x.HasRemotePart()
 	first, found := model.FirstEntry(c)
-	isCut := found && isInsideEpoch(c, first)
+	isCut := found && first.StartOffset > firstEpochOffset(c, &x)
 	if !isTiered || !isCut || !line.IsLeftOut() {
 		return false
 	}
@@ -195,9 +194,4 @@ func hasLostDigits(c *model.Copy) bool {
 
 func hasUnreadLogStarts(dir *logdir.LogDir) bool {
 	return slices.ContainsFunc(dir.Unknown, func(f *logdir.File) bool { return f.Kind == logdir.KindLogStarts })
-}
-
-// isInsideEpoch reports whether the record before an entry has the epoch of that entry.
-func isInsideEpoch(c *model.Copy, e epoch.Entry) bool {
-	return e.StartOffset <= c.Log.LogEndOffset && c.Log.Epochs().At(e.StartOffset-1) == e.Epoch
 }

@@ -34,9 +34,7 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		from = max(from, entryIn(before, d.Topic, d.Partition))
 		line, hasLine := before.Lookup(d.Topic, d.Partition)
 		isInDoubt := isLost(r, before) || before.EndsInDigit || (hasLine && line < 0)
-		isEmptied := !hasLine && file.action != nil && file.action.Kind == plan.RewriteOffsets
-		isChosen := file.action != nil && file.action.Kind == plan.KeepDeletion
-		if to > from && (isInDoubt || isEmptied || isChosen) {
+		if to > from && (isInDoubt || replacesStarts(file)) {
 			from = max(from, x.provedStart(r, g.dir, file))
 		}
 		loses := x.l.loses(r, g.dir)
@@ -69,11 +67,16 @@ func isLost(r *root, starts *checkpoint.OffsetFile) bool {
 	return starts.Malformed != nil || r.inputs[logStartFile] == nil || r.inputs[logStartFile].Size == 0
 }
 
+// replacesStarts reports whether the action on log-start-offset-checkpoint takes its old lines for lost or too low.
+func replacesStarts(file *target) bool {
+	return file.action != nil && (file.action.Kind == plan.RewriteOffsets || file.action.Kind == plan.KeepDeletion)
+}
+
 // provedStart returns how high a new log start may be if the old one is lost. If the epoch file is lost too, only other
 // replicas show the start, and the promise for the new epoch file has to name it.
 func (x *run) provedStart(r *root, dir string, starts *target) int64 {
 	start := firstEpochStart(r, dir)
-	if start > 0 || starts.action == nil || (starts.action.Kind != plan.RewriteOffsets && starts.action.Kind != plan.KeepDeletion) {
+	if start > 0 || !replacesStarts(starts) {
 		return start
 	}
 	if p := x.l.promiseOf(r, dir); p != nil && x.writesEpochs(r, p.Partition) {
