@@ -57,12 +57,15 @@ func (w *dirPlanner) decideFirstEntry() {
 	if !w.dir.LogDir.LogStarts.IsWellFormed() { // otherwise a new file would have the same lines
 		list = lists.Without(list, func(x *locatedFinding) bool { return x.Code == finding.LogStartFileMalformed })
 	}
-	w.lineage = epoch.Load(slices.Concat(w.earlierEpochs, w.lineage)).TruncateFromEnd(w.end + 1)
-	name := assemble.DirName(w.dir)
-	a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(name, w.lineage)}}
-	if earlier != nil {
-		a.After = []string{earlier.ID}
+	if earlier != nil { // two actions cannot give one file different contents
+		dismiss(list)
+		w.Plan.Left = append(w.Plan.Left, plan.Left{Code: string(finding.LogStartFileMalformed), Partition: w.p.Name, Root: new(w.t.Index),
+			Why:  "no input shows whether a client had deleted " + words.Offsets(w.extent.Loaded, w.extent.Undecided),
+			Next: "Run the repair again after this one. It then offers both remedies."})
+		return
 	}
+	w.lineage = epoch.Load(slices.Concat(w.earlierEpochs, w.lineage)).TruncateFromEnd(w.end + 1)
+	a := plan.Action{Kind: plan.RewriteEpochs, Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)}}
 	w.leaveToUser(&a, w.extent.Loaded)
 	w.add(a, list, describeEpochs(w.lineage), a.Caution)
 }

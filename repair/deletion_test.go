@@ -24,7 +24,7 @@ func TestAnUndecidedFirstEntryIsLeftToTheUser(t *testing.T) {
 		{"The rest is repaired while the entry waits", "epochs=0:10", nil, noStarts, "write leader-epoch-checkpoint: 0 1 0 0"},
 		{"The user can keep the deletion", "epochs=0:10", []string{string(plan.KeepDeletion)}, "", "write log-start: 0 1 t 0 10"},
 		{"Another fault of the file is repaired without lowering the entry", "epochs=0:10,4:20,2:25", nil,
-			"write leader-epoch-checkpoint: 0 1 0 10, " + noStarts, "write leader-epoch-checkpoint: 0 1 0 0"},
+			"write leader-epoch-checkpoint: 0 1 0 10, " + noStarts, ""},
 	} {
 		_, actions := drawn(t, repair.BuildOptions{Confirm: row.confirm}, log+row.epochs)
 		carried := editsOfAction(slices.DeleteFunc(slices.Clone(actions), func(a plan.Action) bool { return a.Confirm }), files)

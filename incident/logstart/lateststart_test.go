@@ -44,6 +44,7 @@ func TestWhatProvesADeletionWithoutItsLine(t *testing.T) {
 		{"An entry at a new epoch may follow a deletion of all records", follower + "epochs 2:30" + junkStarts, "undecided"},
 		{"A replica that has not seen that epoch proves it", "replica 1 e0:0..30 ; epochs 0:30" + junkStarts + " ; " + follower + "epochs 2:30" + junkStarts, "proved"},
 		{"An entry with another epoch than its batch is damaged", follower + "epochs 3:15" + noStarts, "none"},
+		{"So is one in a file that is out of order", follower + "epochs 0:10 0:20" + noStarts, "none"},
 		{"So is one that another replica contradicts", "replica 1 e0:0..30 ; clean ; " + follower + "epochs 0:15" + noStarts, "none"},
 		{"An epoch file can miss a deletion during the shutdown", follower + "epochs 0:0 ; logstart 15", "undecided"},
 		{"Another replica that serves those records decides", "replica 1 e0:0..30 ; clean ; " + follower + "epochs 0:0 ; logstart 15", "none"},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/epoch"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -76,7 +77,8 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 		}
 		return extent.Claim{}
 	}
-	if !x.Listed.IsPossible() || p.keepsSegmentBelow(c, x.Latest.Offset) {
+	isInOrder := len(epoch.Load(c.Log.Checkpoint)) == len(c.Log.Checkpoint) // Kafka writes no other file
+	if !x.Listed.IsPossible() || !isInOrder || p.keepsSegmentBelow(c, x.Latest.Offset) {
 		return extent.Claim{}
 	}
 	x.IsLineLost = true

@@ -157,6 +157,8 @@ func (x *InPlace) Steps(waiting []*plan.Action) steps.List {
 		x.askToApply(r, waiting)
 	case x.Done != nil && x.Done.Plan.Quorum != nil:
 		r.checkRestoredQuorum(x.Done.Plan.Quorum)
+	case x.Done != nil && slices.ContainsFunc(r.Planned.Plan.Left, awaitsChoice):
+		r.list = append(r.list, GoOn(x.Repeat()))
 	case len(r.Planned.Plan.SkippedLogs()) > 0:
 		r.list = forSkippedLogs(r.Planned.Plan, r.Paths)
 	case r.adoptOtherCluster(), x.rebuildFirst(r), r.correctFinding(decision.Finding):

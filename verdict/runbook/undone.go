@@ -102,3 +102,8 @@ func (r *runbook) chooseDeletion(waiting []*plan.Action, undo, keep string) {
 	}
 	s.Instead = []steps.Alternative{{Text: "If so, keep that deletion:", Command: keep}, {Text: "If not, let consumers read those records:", Command: undo}}
 }
+
+// awaitsChoice reports whether a plan has put off the choice on a deletion of records, because it had to write that epoch file first.
+func awaitsChoice(l plan.Left) bool {
+	return l.Code == string(finding.LogStartFileMalformed) && l.Partition != ""
+}
