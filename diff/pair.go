@@ -105,6 +105,28 @@ func differing(a, b Content, from, to int64) ([]replica.Span, error) {
 	return slices.Insert(out, 0, replica.Span{From: from, To: reach}), nil
 }
 
+// DifferingBatches returns the ascending offsets within a span that belong to batches in which two logs may differ. After a failed
+// read, the last records of such a batch may be left out.
+func DifferingBatches(a, b Content, in replica.Span) (out []replica.Span, err error) {
+	list, err := differing(a, b, in.From, in.To)
+	if err != nil {
+		return spans.Clip(a.Differing(b), in.From, in.To), err
+	}
+	for _, s := range list {
+		last := s.To - 1
+		for _, c := range []Content{a, b} {
+			for x, err := range c.Blocks(last, last+1) {
+				if err != nil {
+					return list, err
+				}
+				s.To = min(max(s.To, x.Next()), in.To)
+			}
+		}
+		out = spans.Append(out, s)
+	}
+	return out, nil
+}
+
 // pairWalk joins differing chunks into divergences.
 type pairWalk struct {
 	a, b  Content

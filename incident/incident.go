@@ -54,6 +54,9 @@ func (inc *Incident) topics() *topics.Source {
 	return &topics.Source{Inputs: inc.inputs(), Cache: &inc.internal, Judge: inc.readEvidence, Shared: inc.isShared}
 }
 
+// SetRevived passes on what the closing check has found. It precedes Partitions.
+func (inc *Incident) SetRevived(list []model.Revived) { inc.opt.Revived = list }
+
 // SetDown states that a broker is down, although its files could be those of a running one. It precedes Partitions.
 func (inc *Incident) SetDown(cl *model.Cluster, b *logdir.Broker) {
 	w := &cl.Disks[b].Window

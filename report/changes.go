@@ -30,6 +30,7 @@ type changeLine struct {
 	Epochs         []int32          `json:"epochs,omitempty"`
 	OldDisk        string           `json:"oldDisk,omitempty"`
 	NewDisk        string           `json:"newDisk,omitempty"`
+	File           string           `json:"file,omitempty"`
 }
 
 // Changes writes what has happened to a partition between the copies from before and after, if anything has.
@@ -43,8 +44,8 @@ func (j *JSON) Changes(p *model.Partition) {
 		CommittedRecords: dropped.Committed.Records, UnprovenRecords: dropped.Unproven.Records, UncommittedRecords: dropped.Uncommitted.Records}
 	for _, c := range r.Changes {
 		l := changeLine{Kind: c.Kind, Ordinary: c.IsOrdinary, Brokers: jsonline.BrokersOf(c.Brokers), Records: c.Records, AbortedRecords: c.Aborted, About: c.IsEstimated,
-			Committed: c.Committed, StillOn: jsonline.BrokersOf(c.StillOn), Epochs: c.Epochs, OldDisk: c.OldDisk, NewDisk: c.NewDisk}
-		if c.Kind != model.ChangeMoved && c.Kind != model.ChangeEpochs {
+			Committed: c.Committed, StillOn: jsonline.BrokersOf(c.StillOn), Epochs: c.Epochs, OldDisk: c.OldDisk, NewDisk: c.NewDisk, File: c.File}
+		if c.HasOffsets() {
 			l.From, l.To = &c.From, &c.To
 		}
 		row.Changes = append(row.Changes, l)

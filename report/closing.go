@@ -38,6 +38,7 @@ type closingLine struct {
 	Unsaved          int64                    `json:"toExport,omitempty"`
 	Undone           []closing.UndoneDeletion `json:"undoneDeletions,omitempty"`
 	WillSkip         []closing.StrandedGroup  `json:"willSkip,omitempty"`
+	RevivedKeys      int64                    `json:"revivedKeys,omitempty"`
 }
 
 type earlierLine struct {
@@ -92,7 +93,7 @@ func (j *JSON) closing(x *verdict.Closing) {
 	line := closingLine{"closing", r.Passes() && !x.Partial, x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
 		0, totalsLineOf(x.Permanent.Totals()), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open),
 		[]notVerifiedLine{}, append([]string{}, r.Vanished...), x.Permanent.Doubts(), x.Permanent.Traceless(), x.Permanent.HidesElections, x.Permanent.Unseen, nil,
-		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r)), int64(len(r.Unproved)), closing.RecordsIn(r.Unsaved), r.Undone, r.Stranded}
+		x.Permanent.Whereabouts(""), x.Permanent.Conflicts, earlierLineOf(x.Permanent.Prior(r)), int64(len(r.Unproved)), closing.RecordsIn(r.Unsaved), r.Undone, r.Stranded, r.RevivedKeys()}
 	line.TopicsDeleted = append(line.TopicsDeleted, r.PriorVanished...)
 	line.MayHaveLostMore = line.MayHaveLostMore || line.Unseen.Any() || len(line.TopicsDeleted) > 0
 	for _, g := range x.Permanent.SkippingGroups() {

@@ -28,7 +28,7 @@ func (x *Closing) addTo(s Status) Status {
 		return s
 	}
 	if x.Check != nil {
-		s |= StatusOf(x.Check.Fails(), x.Check.Incomplete())
+		s |= StatusOf(x.Check.Fails() || len(x.Check.Revived) > 0, x.Check.Incomplete())
 	}
 	hasSteps := x.Open || (x.Check != nil && !x.Check.Passes())
 	return s | StatusOf(false, s == 0 && hasSteps)

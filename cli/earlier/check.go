@@ -50,6 +50,7 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 		Receipts:    e.Options.Known,
 		Accepts:     accepts,
 		Exported:    e.Exported,
+		AnswerOn:    func(p *model.Partition) model.Answer { return model.AnswerOn(&e.Options, p) },
 		IsNewerThan: e.Request.Folder.IsNewerThan,
 		Memo:        e.Request.Folder.Memo(),
 		Version:     e.App.Version,
@@ -73,10 +74,12 @@ func (e *Evidence) compare(ctx context.Context, before [][]string, x *verdict.Cl
 			}
 		},
 	})
-	if x.Closed { // an earlier release has closed incidents without that export
+	if x.Closed { // an earlier release has closed incidents without that export, and with those keys
+		x.Check.Revived = nil
 		x.Check.Unsaved = nil
 		x.Check.Uncollected = nil
 	}
+	e.Newest.SetRevived(x.Check.Revived)
 	x.Permanent.Onset = x.Check.Onset
 	x.Permanent.Skipping = x.Check.Skipping
 	// The steps check the applications even then, but an operator who gives up every loss and closes at once does without.

@@ -91,16 +91,23 @@ func whyGone(p *model.Partition, earlier *logdir.Broker, before *model.Copy) mod
 	if isRenamed || isNameTaken {
 		return model.ChangeRemoved
 	}
-	_, checkpoint := past.CheckpointedRange(later.Dirs, p.Topic, p.Number)
-	if checkpoint != nil || len(later.Dirs) < len(earlier.Dirs) || !later.HasPartitions() {
+	// It does not write the high watermarks of a disk that has no log left, but it does write the recovery points.
+	isListed := slices.ContainsFunc(later.Dirs, func(d *logdir.LogDir) bool {
+		_, watermarks := past.CheckpointedRange([]*logdir.LogDir{d}, p.Topic, p.Number)
+		return watermarks != nil && !d.Named(p.Topic, p.Number).RecoveryPoint().IsLeftOut()
+	})
+	if isListed || len(later.Dirs) < len(earlier.Dirs) || !later.HasPartitions() {
 		return model.ChangeGone
 	}
 	return model.ChangeRemoved
 }
 
+// unusual are the kinds of change that a healthy cluster does not make, apart from those that drop records.
+var unusual = []model.ChangeKind{model.ChangeGone, model.ChangeOldestGone, model.ChangeDamaged, model.ChangeUnclean, model.ChangeLogStartBack, model.ChangeWatermarkBack}
+
 // add enters a change of one log, and joins it with the same change on other brokers.
 func (j *judge) add(c *model.Copy, x model.Change) {
-	x.IsOrdinary = !slices.Contains([]model.ChangeKind{model.ChangeGone, model.ChangeOldestGone, model.ChangeLogStartBack, model.ChangeWatermarkBack}, x.Kind)
+	x.IsOrdinary = !slices.Contains(unusual, x.Kind)
 	for other := range lists.Pointers(j.row.Changes) {
 		x.Brokers = other.Brokers
 		if reflect.DeepEqual(x, *other) {
@@ -124,9 +131,10 @@ func (j *judge) addRange(kind model.ChangeKind, c *model.Copy, from, to int64) e
 
 // count reads the headers of batches only if some offsets may have no record.
 func count(p *model.Partition, c *model.Copy, s replica.Span) (records int64, isExact bool, err error) {
-	mayHaveGaps := p.CompactedAt(s.From) || c.Log.Sparse || len(c.Log.Anomalies.Kept) > 0
-	if !mayHaveGaps && !c.Log.HasTransactions() {
-		return s.To - s.From, len(c.Log.Unread) == 0, nil
+	l := c.Log
+	hasOnlyRecords := len(l.Segments) > 0 && l.Records == l.LogEndOffset-l.Segments[0].BaseOffset
+	if hasOnlyRecords {
+		return s.To - s.From, true, nil
 	}
 	return model.EstimateRecords(c, s)
 }

@@ -5,6 +5,9 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/diff"
+	"kafsck/format/bundle"
+	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
@@ -23,6 +26,8 @@ func (j *judge) addLog(before, after *model.Copy) error {
 	}
 	j.addMove(before, after)
 	j.addEpochs(before, after)
+	j.addElections(after)
+	j.addDamage(before, after, own)
 	// Both logs have the same history in common, as far as they reach.
 	common := replica.Span{From: max(before.Log.LogStartOffset, after.Log.LogStartOffset), To: min(before.Log.LogEndOffset, after.Log.LogEndOffset)}
 	for _, x := range own {
@@ -75,6 +80,29 @@ func (j *judge) addEpochs(before, after *model.Copy) {
 	}
 }
 
+// addElections enters the unclean elections between the two moments.
+func (j *judge) addElections(after *model.Copy) {
+	var epochs []int32
+	for c := range lists.Pointers(j.p.Changes) {
+		if c.Unclean && j.isBetweenCopies(c, after) && !slices.Contains(j.p.Known.Elections, c.LeaderEpoch) {
+			epochs = append(epochs, c.LeaderEpoch)
+		}
+	}
+	if len(epochs) > 0 {
+		j.add(after, model.Change{Kind: model.ChangeUnclean, Epochs: lists.Distinct(epochs)})
+	}
+}
+
+// isBetweenCopies reports whether a later copy reaches an election, and no earlier one does. A log shows an epoch only once it has
+// records, so the broker's own metadata count too.
+func (j *judge) isBetweenCopies(elected *kraft.Change, after *model.Copy) bool {
+	reaches := func(c *model.Copy) bool {
+		own := c.Disk.Metadata
+		return c.Log.LatestEpoch() >= elected.LeaderEpoch || (own != nil && own.EndOffset > elected.Offset)
+	}
+	return reaches(after) && !slices.ContainsFunc(j.p.Copies, func(c *model.Copy) bool { return c.IsEarlier && c.Readable() && reaches(c) })
+}
+
 // addExpired enters the records below the later log start, as far as no other change has them.
 func (j *judge) addExpired(before, after *model.Copy, to int64) (err error) {
 	from := before.Log.LogStartOffset
@@ -105,12 +133,15 @@ func (j *judge) unexplained(c *model.Copy) []replica.Span {
 	return []replica.Span{j.p.UnexcusedOf(c)}
 }
 
-// addCleaned enters the records that the cleaner has removed from the offsets that both logs have.
+// addCleaned enters the records that the cleaner has removed from the offsets that both logs have, or that are back there.
 func (j *judge) addCleaned(before, after *model.Copy, common replica.Span, own []dropped) error {
-	if !j.p.CompactedAt(common.From) {
+	differing, err := diff.DifferingBatches(before.Content(), after.Content(), common)
+	if err != nil && !bundle.IsMissing(err) {
+		return err
+	}
+	if len(differing) == 0 {
 		return nil
 	}
-	differing := spans.Clip(before.Log.Differing(after.Log), common.From, common.To)
 	x := model.Change{Kind: model.ChangeCleaned}
 	for _, s := range differing {
 		old, isOldExact, oldErr := count(j.p, before, s)
@@ -125,13 +156,23 @@ func (j *judge) addCleaned(before, after *model.Copy, common replica.Span, own [
 		}
 	}
 	for _, d := range own {
-		if d.kind == model.ChangeMissing {
+		if d.kind == model.ChangeMissing && *d.From >= common.From {
 			x.Records -= *d.DataRecords
 		}
 	}
-	if x.Records = max(x.Records, 0); x.Records > 0 || x.IsEstimated {
-		x.From, x.To = differing[0].From, lists.Last(differing).To
-		j.add(after, x)
+	isExplained := slices.ContainsFunc(j.row.Changes, func(c model.Change) bool {
+		return c.Kind == model.ChangeRepaired && slices.Contains(c.Brokers, after.Broker)
+	})
+	hasMore := x.Records < 0 && !x.IsEstimated
+	switch {
+	case hasMore && !isExplained && !before.Hot():
+		x.Kind, x.Records = model.ChangeRepaired, -x.Records
+	case j.p.CompactedAt(common.From) && (x.Records > 0 || x.IsEstimated):
+		x.Records = max(x.Records, 0)
+	default:
+		return nil
 	}
+	x.From, x.To = differing[0].From, lists.Last(differing).To
+	j.add(after, x)
 	return nil
 }

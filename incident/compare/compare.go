@@ -83,7 +83,10 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 		return err
 	}
 	markFork(p, a, b, ds)
-	for _, d := range withoutMissed(p, ds) {
+	if ds, err = withoutCleaned(p, [2]*model.Copy{a, b}, ds); err != nil {
+		return err
+	}
+	for _, d := range ds {
 		if err := markCopySkew(inc.Options.Known, p, &d, [2]*model.Copy{a, b}); err != nil {
 			return err
 		}

@@ -62,7 +62,7 @@ func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
 	if !p.SeemsHot(c) || !p.Compacted() || model.DamagedAt(c, from, to) {
 		return false
 	}
-	AddUndetermined(p, c, from, to, "the log cleaner replaced segments during the copy, or the copy is incomplete")
+	AddUndetermined(p, c, from, to, "the log cleaner replaced segments during the copy, or the copy is incomplete").MayLackKeys = true
 	return true
 }
 

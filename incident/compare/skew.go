@@ -82,14 +82,15 @@ func BeyondEnd(p *model.Partition, c *model.Copy, to int64) bool {
 }
 
 // AddUndetermined records a range as undetermined. It joins ranges that have the same broker and reason.
-func AddUndetermined(p *model.Partition, c *model.Copy, from, to int64, why string) {
+func AddUndetermined(p *model.Partition, c *model.Copy, from, to int64, why string) *model.Undetermined {
 	for u := range lists.Pointers(p.Undetermined) {
 		if u.Broker == c.Broker && u.Why == why {
 			u.From, u.To = min(u.From, from), max(u.To, to)
-			return
+			return u
 		}
 	}
 	p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: c.Broker, From: from, To: to, Why: why})
+	return lists.LastOrNil(p.Undetermined)
 }
 
 // CopiedLater reports whether the records [from, to) that holder has beyond the end of a log may

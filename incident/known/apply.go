@@ -94,7 +94,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	}
 	known := &p.Known
 	p.Undetermined = slices.DeleteFunc(p.Undetermined, func(u model.Undetermined) bool {
-		listed := m.listsUndetermined(u)
+		listed := m.listsUndetermined(list, u)
 		if listed {
 			known.Undetermined = append(known.Undetermined, u)
 		}

@@ -257,7 +257,10 @@ func (m matcher) listsCrash(c *model.Crash) bool {
 	return slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return m.hasCrash(f, c) })
 }
 
-func (m matcher) listsUndetermined(u model.Undetermined) bool {
+func (m matcher) listsUndetermined(list *knownfile.List, u model.Undetermined) bool {
+	if u.MayLackKeys { // if the incident's earlier copies lack the same values, copying is hardly the cause
+		m.files = lists.Without(m.files, func(f *knownfile.Partition) bool { return f.Settles && !list.IsPast(f.File) })
+	}
 	m.ranges = func(f *knownfile.Partition) []knownfile.Range { return f.Undetermined }
 	entries := m.entries(func(e entry) bool { return e.file.LeaderEpoch == nil || m.sameEpoch(e.file) })
 	return len(entries) > 0 && unlisted(u.From, u.To, entries, false) == 0 &&

@@ -38,14 +38,15 @@ func (j *Finder) DroppedSince(before, after *model.Copy) (dropped []model.Loss, 
 	}
 	losses, retried, err := j.Under(after)
 	offsets := spans.Merge(diff.SpansOf(gone))
-	resent = spans.Intersect(spans.Merge(retried), offsets)
+	resent = spans.Without(offsets, spans.Without(offsets, retried))
+	var lost []replica.Span
 	for l := range model.Pieces(losses) {
 		if slices.Contains(l.Copies, before.Ref()) && spans.OverlapsMerged(offsets, *l.From, *l.To) {
 			dropped = append(dropped, *l)
-			resent = spans.Remove(resent, *l.From, *l.To)
+			lost = append(lost, replica.Span{From: *l.From, To: *l.To})
 		}
 	}
-	return dropped, resent, err
+	return dropped, spans.Without(resent, spans.Merge(lost)), err
 }
 
 // findDroppedSince finds what may be lost although the leader's log is not among the inputs: the records that a broker had before,

@@ -10,6 +10,7 @@ import (
 	"kafsck/diff/splice"
 	"kafsck/epoch"
 	"kafsck/format/kraft"
+	"kafsck/incident/cleaning"
 	"kafsck/incident/commitment"
 	"kafsck/incident/compare"
 	"kafsck/incident/model"
@@ -132,9 +133,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			again = append(again, storedAsResent(h, list)...)
 		}
 		again = spans.Merge(again)
-		for _, s := range again {
-			retried = append(spans.Remove(retried, s.From, s.To), s)
-		}
+		retried = spans.Merge(append(retried, again...))
 		gone[h.Index], unreported[h.Index] = subtract(list, again), again
 	}
 	estimated := j.Estimates.Count > estimatesBefore
@@ -202,11 +201,11 @@ func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
 	if err != nil {
 		return nil, err
 	}
-	removed, err := heldBelowStart(p, leader, h)
+	below, err := belowSegments(p, leader, h)
 	if err != nil {
 		return nil, err
 	}
-	list = append(belowSegments(p, leader, h, removed), list...)
+	list = append(below, list...)
 	for g := range lists.Pointers(list) {
 		if g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
 			g.Reason = diff.Rotten
@@ -214,9 +213,8 @@ func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
 			g.Reason, g.Unsure = diff.Other, false
 		}
 	}
-	list = withoutMissed(list, p.MissedRanges())
-	if h.State == replica.Prestart || h.IsEarlier {
-		list = withoutCleaned(p, leader, h, list)
+	if list, err = (cleaning.Pair{Partition: p, Log: leader, Holder: h}).Unexplained(list); err != nil {
+		return nil, err
 	}
 	return separateForks(leader, h, list)
 }
@@ -288,7 +286,7 @@ func shareParts(parts []part, held []replica.Span, c *model.Copy) (out []part) {
 // subtract removes ascending ranges from list.
 func subtract(list []diff.Gone, ranges []replica.Span) (out []diff.Gone) {
 	for _, g := range list {
-		for _, s := range spans.Gaps(ranges, g.From, g.To) {
+		for _, s := range spans.Gaps(spans.ClipSorted(ranges, g.From, g.To), g.From, g.To) {
 			g.From, g.To = s.From, s.To
 			out = append(out, g)
 		}

@@ -4,36 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/replica"
 )
-
-// withoutCleaned leaves out what the cleaner has removed from a log since kafsck prestart, or a backup, kept the holder. That
-// can be older than the tombstones and markers that would explain the difference.
-func withoutCleaned(p *model.Partition, log, holder *model.Copy, list []diff.Gone) []diff.Gone {
-	return slices.DeleteFunc(list, func(g diff.Gone) bool {
-		isHole := (g.Reason == diff.Absent || g.Reason == diff.Latest) && g.To <= log.Log.LogEndOffset
-		return isHole && p.CompactedAt(g.To-1) && sharesHistoryAt(log, holder, g.To-1)
-	})
-}
-
-// sharesHistoryAt reports whether a log follows the holder's history at an offset that it lacks. A replica that has fetched a
-// cleaned log lists each epoch only from its first remaining batch on, so the next batch can show that too.
-func sharesHistoryAt(log, holder *model.Copy, offset int64) bool {
-	written := holder.EpochAt(offset)
-	if log.EpochAt(offset) == written {
-		return true
-	}
-	next, found := lists.Find(log.Log.Lineage, func(r epoch.Range) bool { return r.To > offset })
-	if !found || next.Epoch < 0 || offset < log.Log.Segments[0].BaseOffset { // the cleaner keeps the name of the first segment
-		return false
-	}
-	return next.Epoch == written || next.Epoch == holder.Log.Epochs().At(next.From)
-}
 
 // mayBeFailover reports whether the only sign of a loss is that a broker has truncated records which nothing proves
 // committed. Every failover leaves that, and one broker's logs without metadata cannot rule it out.

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/diff"
 	"kafsck/format/internaltopic"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
@@ -13,18 +12,6 @@ import (
 	"kafsck/internal/spans"
 	"kafsck/replica"
 )
-
-// belowSegments returns the records of a holder that the leader lacks below its first local segment, in ascending order.
-// removed are those of them that the leader once had.
-func belowSegments(p *model.Partition, leader, holder *model.Copy, removed []diff.Gone) []diff.Gone {
-	var replaced []diff.Gone
-	for _, s := range p.ReplacedBelowSegments(leader, holder) {
-		replaced = append(replaced, diff.Gone{From: s.From, To: s.To, Reason: diff.Other})
-	}
-	gone := append(subtract(removed, diff.SpansOf(replaced)), replaced...)
-	lists.SortStableBy(gone, func(g diff.Gone) int64 { return g.From })
-	return gone
-}
 
 // tieredRun is a run of offsets of one epoch in a remote segment.
 type tieredRun struct {

@@ -127,6 +127,28 @@ func retentionIn(p *model.Partition, c *model.Copy, from, to int64) (ms int64, i
 	return lowest.Int(), lowest.Origin == clusterstate.KafkaDefault && lowest.Assumed
 }
 
+// LowestRetention returns the lowest delete.retention.ms that a copy's broker is known to have had. If isAssumed is set, that
+// is only Kafka's default.
+func LowestRetention(p *model.Partition, c *model.Copy) (ms int64, isAssumed bool) {
+	from := int64(clusterstate.Now)
+	if len(p.Changes) > 0 {
+		from = p.Changes[0].Offset
+	}
+	return retentionIn(p, c, from, clusterstate.Now)
+}
+
+// InSyncUntilMs returns the time at which a replica fell behind, if it may have been out of sync at a moment. Otherwise it
+// returns that moment.
+func InSyncUntilMs(p *model.Partition, c *model.Copy, ms int64) int64 {
+	earliest := ms
+	for _, a := range absencesOf(p, c, c) {
+		if a.isOngoing || ms <= a.ToMs {
+			earliest = min(earliest, a.FromMs)
+		}
+	}
+	return earliest
+}
+
 // mayHaveTruncated reports whether the cluster state shows an event in which a replica can have dropped the records that
 // its log was compacted against. After a crash, only the followers do that.
 func mayHaveTruncated(p *model.Partition, witness *model.Copy) bool {

@@ -48,10 +48,10 @@ func dropConfirmedValues(p *model.Partition, m *model.Missed) error {
 		for _, s := range m.Values {
 			rest = append(rest, spans.Gaps(x.values, s.From, s.To)...)
 		}
-		if offsetsIn(rest) < m.Records {
+		if spans.Length(rest) < m.Records {
 			m.Ranges = rest
 			m.Values = rest
-			m.Records = offsetsIn(rest)
+			m.Records = spans.Length(rest)
 			m.Keys = keysOf(p, holder, rest)
 		}
 	}

@@ -43,6 +43,11 @@ func Find(opt *model.Options, p *model.Partition) error {
 			return err
 		}
 	}
+	for r := range lists.Pointers(opt.Revived) {
+		if r.Partition == p.Name && r.TopicID == p.TopicID {
+			addRevived(p, r)
+		}
+	}
 	return settleDisputes(p, model.AnswerOn(opt, p))
 }
 
@@ -180,7 +185,7 @@ func (x *pair) addTransaction(t *transaction) {
 	records := t.records
 	if !t.isProved {
 		ranges = values
-		records = offsetsIn(values)
+		records = spans.Length(values)
 	}
 	if len(ranges) == 0 || spans.Overlaps(x.reported(), ranges[0].From, ranges[0].To) {
 		return
@@ -198,7 +203,7 @@ func (x *pair) addKeys(w *walk) error {
 	reported := x.reported()
 	for _, value := range x.values {
 		for _, rest := range spans.Gaps(reported, value.From, value.To) {
-			cleaned, err := x.cleanedFromBatches(rest)
+			cleaned, err := CleanedFromBatches(x.witness, rest)
 			if err != nil {
 				return err
 			}
@@ -253,7 +258,7 @@ func (x *pair) addUndeleted() error {
 		m.Ranges = spans.Merge(append(m.Ranges, values...))
 		m.Values = spans.Merge(append(m.Values, values...))
 		m.Tombstones = spans.Merge(append(m.Tombstones, tombstones...))
-		m.Records += offsetsIn(values)
+		m.Records += spans.Length(values)
 	}
 	return err
 }
@@ -284,10 +289,10 @@ func (x *pair) addValues(s replica.Span, gaps gapSummary, lacksBatch bool) {
 	m.Records += s.To - s.From
 }
 
-// cleanedFromBatches returns the offsets of a span at which the witness has an intact batch without the record. Only the
-// cleaner leaves that, whereas anything can remove an entire batch.
-func (x *pair) cleanedFromBatches(s replica.Span) (list []replica.Span, err error) {
-	for b, err := range x.witness.Blocks(s.From, s.To) {
+// CleanedFromBatches returns the offsets of a span at which a copy has an intact batch. Only the cleaner takes a record out of
+// that, whereas anything can remove an entire batch.
+func CleanedFromBatches(c *model.Copy, s replica.Span) (list []replica.Span, err error) {
+	for b, err := range c.Blocks(s.From, s.To) {
 		if err != nil {
 			return nil, err
 		}
@@ -329,13 +334,6 @@ func (x *pair) entry(effect model.MissedEffect, mayBeLoss bool, g *gap) *model.M
 	x.holder.HasMissed = true
 	x.p.Missed = append(x.p.Missed, m)
 	return m
-}
-
-func offsetsIn(list []replica.Span) (n int64) {
-	for _, s := range list {
-		n += s.To - s.From
-	}
-	return n
 }
 
 // maxKeys is how many keys an entry names. An export has all of them.

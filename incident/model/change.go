@@ -40,10 +40,17 @@ type Change struct {
 	// Committed and StillOn are only set for dropped records. StillOn are the brokers that have them afterwards.
 	Committed commitment.Grade
 	StillOn   []BrokerRef
-	// Epochs are the new leader epochs, or those of dropped records.
+	// Epochs are the new leader epochs, or those of unclean elections or of dropped records.
 	Epochs []int32
+	// File is the name of the damaged or repaired file.
+	File string `cbor:",omitempty"`
 	// OldDisk and NewDisk are the log directories of a move.
 	OldDisk, NewDisk string
+}
+
+// HasOffsets reports whether From and To are set.
+func (c *Change) HasOffsets() bool {
+	return c.File == "" && !slices.Contains([]ChangeKind{ChangeMoved, ChangeEpochs, ChangeUnclean}, c.Kind)
 }
 
 // ChangeKind names a change. The values appear in JSON.
@@ -51,14 +58,17 @@ type ChangeKind string
 
 // The kinds of change.
 const (
-	ChangeReplaced      ChangeKind = "replaced"    // the log has other records at these offsets
-	ChangeTruncated     ChangeKind = "truncated"   // the log ends below these offsets
-	ChangeMissing       ChangeKind = "missing"     // the log has a hole or damaged bytes there
-	ChangeGone          ChangeKind = "gone"        // the directory is gone, although the broker should have it
-	ChangeOldestGone    ChangeKind = "oldest-gone" // the log begins later, and no retention or deletion explains that
+	ChangeReplaced      ChangeKind = "replaced"         // the log has other records at these offsets
+	ChangeTruncated     ChangeKind = "truncated"        // the log ends below these offsets
+	ChangeMissing       ChangeKind = "missing"          // the log has a hole or damaged bytes there
+	ChangeGone          ChangeKind = "gone"             // the directory is gone, although the broker should have it
+	ChangeOldestGone    ChangeKind = "oldest-gone"      // the log begins later, and no retention or deletion explains that
+	ChangeDamaged       ChangeKind = "damaged"          // a segment or leader-epoch-checkpoint has damage that the earlier copy lacks
+	ChangeUnclean       ChangeKind = "unclean-election" // what it has lost may be in neither copy
 	ChangeLogStartBack  ChangeKind = "log-start-back"
 	ChangeWatermarkBack ChangeKind = "high-watermark-back"
 	ChangeResent        ChangeKind = "sent-again" // the producer has written these truncated records again
+	ChangeRepaired      ChangeKind = "repaired"   // damage of the earlier copy is gone
 	ChangeTopicDeleted  ChangeKind = "topic-deleted"
 	ChangeReassigned    ChangeKind = "reassigned"
 	ChangeRemoved       ChangeKind = "deleted-or-reassigned" // without metadata, the two look the same
@@ -71,8 +81,8 @@ const (
 )
 
 // ChangeKinds lists all kinds, with the worst first.
-var ChangeKinds = []ChangeKind{ChangeReplaced, ChangeTruncated, ChangeMissing, ChangeGone, ChangeOldestGone, ChangeLogStartBack, ChangeWatermarkBack, ChangeResent,
-	ChangeTopicDeleted, ChangeReassigned, ChangeRemoved, ChangeNew, ChangeMoved, ChangeAppended, ChangeExpired, ChangeCleaned, ChangeEpochs}
+var ChangeKinds = []ChangeKind{ChangeReplaced, ChangeTruncated, ChangeMissing, ChangeGone, ChangeOldestGone, ChangeDamaged, ChangeUnclean, ChangeLogStartBack,
+	ChangeWatermarkBack, ChangeResent, ChangeRepaired, ChangeTopicDeleted, ChangeReassigned, ChangeRemoved, ChangeNew, ChangeMoved, ChangeAppended, ChangeExpired, ChangeCleaned, ChangeEpochs}
 
 // Drops reports whether a log lacks records after such a change, and nothing has deleted them on purpose.
 func (k ChangeKind) Drops() bool { return k.Truncates() || k == ChangeMissing }

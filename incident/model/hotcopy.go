@@ -34,6 +34,8 @@ type Undetermined struct {
 	// unless IsOldest is set.
 	Uncopied bool
 	IsOldest bool `cbor:",omitempty"`
+	// MayLackKeys is set if the replica lacks values there, unless its cleaner ran during the copy.
+	MayLackKeys bool `cbor:",omitempty"`
 	// Replace is the part of the Collect command that writes a new bundle. It is the same for all partitions of
 	// that bundle.
 	Replace string

@@ -2,6 +2,7 @@ package model
 
 import (
 	"kafsck/diff"
+	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/replica"
 )
@@ -94,4 +95,31 @@ func (p *Partition) HolderOf(m *Missed) *Copy {
 		}
 	}
 	return nil
+}
+
+// Revived are the values of a Missed in the earlier evidence of an incident that are still the latest of their keys on some replicas.
+type Revived struct {
+	Topic, Partition, TopicID string
+	Missed                    *Missed
+	Holders                   []RevivedOn
+}
+
+// RevivedOn has the offsets of those values on one broker.
+type RevivedOn struct {
+	Broker BrokerRef
+	Values []replica.Span
+}
+
+// ValuesOn returns the offsets of the values that a broker has.
+func (r *Revived) ValuesOn(b BrokerRef) []replica.Span {
+	on, _ := lists.Find(r.Holders, func(on RevivedOn) bool { return on.Broker == b })
+	return on.Values
+}
+
+// Values returns the offsets of the values that any broker has.
+func (r *Revived) Values() (list []replica.Span) {
+	for _, on := range r.Holders {
+		list = append(list, on.Values...)
+	}
+	return spans.Merge(list)
 }

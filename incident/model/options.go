@@ -65,6 +65,8 @@ type Options struct {
 	// Disputed says what became of the records that were either deleted or lost, as NAME,NAME=deleted or NAME=lost. A name is
 	// that of a partition or a topic.
 	Disputed []string
+	// Revived is what the closing check has found in the earlier evidence of an incident.
+	Revived []Revived
 	// Known lists losses and undetermined partitions that the user has already dealt with. They are not reported
 	// again. It may be nil.
 	Known *knownfile.List

@@ -97,3 +97,20 @@ func OverlapsSorted[S ~span](list []S, from, to int64) bool {
 	i := sort.Search(len(list), func(i int) bool { return span(list[i]).To > from })
 	return i < len(list) && span(list[i]).From < to
 }
+
+// Without returns the offsets of a list that another one lacks. The ranges of both must ascend and be disjoint.
+func Without[S ~span](list, other []S) (out []S) {
+	for _, s := range list {
+		from, to := span(s).From, span(s).To
+		out = append(out, Gaps(ClipSorted(other, from, to), from, to)...)
+	}
+	return out
+}
+
+// Length returns how many offsets some disjoint ranges have.
+func Length[S ~span](list []S) (n int64) {
+	for _, s := range list {
+		n += span(s).To - span(s).From
+	}
+	return n
+}

@@ -90,7 +90,7 @@ func (t *changeList) placeIn(s *sheet, claim func(string) (word, text string), i
 
 func (t *changeList) ordinaryHeadline() string {
 	if len(t.rows) == 0 {
-		return "nothing has changed between before and after in " + words.Partitions(t.compared)
+		return "nothing has changed in the records and leader epochs between before and after, in " + words.Partitions(t.compared)
 	}
 	return fmt.Sprintf("only ordinary changes between before and after, in %s of %s", words.Comma(len(t.rows)), words.Partitions(t.compared))
 }
@@ -161,8 +161,10 @@ func changeCells(name string, c model.Change, committed string) []string {
 		offsets, records = fmt.Sprintf("%d to %d", c.To, c.From), ""
 	case model.ChangeMoved:
 		remark = "from " + c.OldDisk + " to " + c.NewDisk
-	case model.ChangeEpochs:
+	case model.ChangeEpochs, model.ChangeUnclean:
 		remark = someEpochs(c.Epochs)
+	case model.ChangeDamaged, model.ChangeRepaired:
+		remark = c.File
 	case model.ChangeCleaned:
 		records = words.If(c.IsEstimated, "?", records)
 	}

@@ -32,10 +32,12 @@ type account struct {
 	receipts     []receiptRange
 	lacks        []*lack
 	pending      []pending
-	// replaced has the hashed requests of the records whose key has a later lost value. A broker's timestamp makes their retries look newer.
+	// replaced has the hashed requests and contents of the records whose key has a later lost value. Their copies are as old as they are.
 	replaced map[uint64]bool
-	cursor   cursor
-	newTimes *newTimes // nil until they are needed
+	// lastSequences has that of each producer in the lacks. It shows the retries of records that the cleaner has removed from those.
+	lastSequences map[producer]int32
+	cursor        cursor
+	newTimes      *newTimes // nil until they are needed
 	// matched are the offsets of the new log that account for a record already.
 	matched offsetSet
 	fates   map[Fate]int64
@@ -75,7 +77,7 @@ func (a *account) run() {
 	sources := keep.Sources(a.old)
 	a.takeOverGaps(sources)
 	a.findHeld(sources)
-	a.findRemoved()
+	a.findRemoved(sources)
 	a.loadReceipts()
 	reported := a.newlyReported()
 	a.findLacks(sources)
@@ -85,6 +87,7 @@ func (a *account) run() {
 		a.findOpen(sources)
 		a.findSkips()
 		a.findUndone()
+		a.findRevived()
 		a.cursor = cursor{check: a.check, log: a.leader.Log, decompressor: a.decompressors.found}
 		defer a.cursor.close()
 	}
@@ -156,7 +159,7 @@ func (a *account) findLacks(sources []*model.Copy) {
 		own := keep.Intact(a.old, c)
 		own.Remove(math.MinInt64, max(a.logStart(), a.old.DeletedIn(c)))
 		for epoch, s := range own.Without(seen).All() {
-			for _, part := range spans.Clip(a.removed, s.From, s.To) {
+			for _, part := range spans.ClipSorted(a.removed, s.From, s.To) {
 				a.addLack(keep.Piece{Span: part, Epoch: epoch, Copy: c}, nil).removed = true
 				seen.Add(epoch, part.From, part.To)
 			}

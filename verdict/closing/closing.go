@@ -35,6 +35,8 @@ type Options struct {
 	// Accepts reports whether the operator has given up missing records of an evidence. lost is nil for all of the
 	// partition. It is asked only about what would keep the incident open.
 	Accepts func(evidence int, old *model.Partition, lost *Gap) bool
+	// AnswerOn returns what the operator has said about the disputed records of a partition.
+	AnswerOn func(*model.Partition) model.Answer
 	// Exported has the records of all exports, by partition and topic id.
 	Exported map[string]map[string]keep.Holding
 	// IsNewerThan reports whether the newest inputs were taken after a receipt was written. Where that is not known, or
@@ -65,6 +67,8 @@ type check struct {
 	seen map[[2]string]keep.Holding
 	// missed has the offsets that count as an UnprovedDeletion already, by the same key.
 	missed map[[2]string][]replica.Span
+	// allMissed has the copies of the current evidence that have missed a tombstone or a marker, by the same key.
+	allMissed map[[2]string][]*model.Missed
 	// cleaned has the offsets that countCleaned has looked at, by the same key.
 	cleaned map[[2]string]keep.Holding
 	// hidden has the offsets that addHidden has accounted for, by partition and producer.
@@ -162,6 +166,7 @@ func (x *check) judge(inc *incident.Incident) {
 	x.grades = map[gradeKey]keep.Holding{}
 	x.losses = map[[2]string][]model.Loss{}
 	x.undecided = map[[2]string]undecided{}
+	x.allMissed = map[[2]string][]*model.Missed{}
 	tracer := inc.Tracer(true)
 	judge := inc.TransactionJudge(txns.TransactionOptions{})
 	var found []txns.UnmarkedPart
@@ -170,6 +175,7 @@ func (x *check) judge(inc *incident.Incident) {
 		x.noteGrades(p)
 		x.noteFaults(p)
 		x.doubtMissed(p)
+		x.allMissed[[2]string{p.Name, p.TopicID}] = p.Missed
 		x.losses[[2]string{p.Name, p.TopicID}] = p.Losses
 		tracer.Add(x.ctx, p)
 		tx := judge.Judge(x.ctx, p)
@@ -260,6 +266,7 @@ func (x *check) partition(old, now *model.Partition) {
 			x.Errors = append(x.Errors, logdir.PathError{Path: c.Dir, Err: c.Err})
 		}
 	}
+	old.Missed = x.allMissed[[2]string{old.Name, old.TopicID}]
 	a := &account{check: x, old: old, now: now, key: [2]string{old.Name, old.TopicID}}
 	if now != nil {
 		a.leader = now.Ruling.LeaderCopy

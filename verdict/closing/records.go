@@ -20,6 +20,7 @@ type record struct {
 	counterpart.Record[uint64]
 	key       uint64 // a hash of the key
 	offset    int64
+	epoch     int32
 	tombstone bool
 }
 
@@ -27,7 +28,7 @@ type record struct {
 func recordsOf(l *replica.Log, b *block.Block, d *batch.Decompressor) iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		l.CompareWithBundles(false)
-		var x record
+		x := record{epoch: b.Epoch}
 		x.IsAppendTime = b.Attributes.TimestampType() == batch.LogAppendTime
 		x.Number = counterpart.Number{ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch, Sequence: -1}
 		for r, err := range l.RecordsOf(b, d) {

@@ -6,15 +6,19 @@ import (
 	"strings"
 
 	"kafsck/broker/clusterstate"
+	"kafsck/diff"
+	"kafsck/format/bundle"
+	"kafsck/incident/cleaning"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/verdict/keep"
 )
 
-// findRemoved separates what retention has deleted from the new log from the segments of a compacted topic that have
-// disappeared in another way, as when somebody frees space by hand.
-func (a *account) findRemoved() {
+// findRemoved separates what retention and the cleaner have deleted from the new log from the records of a compacted topic that
+// have disappeared in another way, as when somebody frees space by hand.
+func (a *account) findRemoved(sources []*model.Copy) {
 	a.expiredBelow = math.MinInt64
 	if a.recreated() {
 		return
@@ -40,10 +44,35 @@ func (a *account) findRemoved() {
 			a.expiredBelow = min(a.expiredBelow, s.From)
 			a.removed = spans.Merge(append(a.removed, s))
 		}
-		if a.now.Compacted() && c.Broker.Is(a.leader.Broker.ID) {
-			a.removed = spans.Merge(append(a.removed, a.vanishedSegments(c.Log)...))
+	}
+	if a.now.Compacted() {
+		a.removed = spans.Merge(append(a.removed, a.lostValues(sources)...))
+	}
+}
+
+// lostValues returns the offsets of the latest values that the new log lacks within its own history.
+func (a *account) lostValues(sources []*model.Copy) (list []replica.Span) {
+	copies := slices.Concat(lists.Filter(a.old.Copies, (*model.Copy).Readable), lists.Filter(a.now.Copies, (*model.Copy).Readable))
+	if slices.ContainsFunc(copies, func(c *model.Copy) bool { return c.Log.FromBundle() }) {
+		for _, c := range copies {
+			c.Log.CompareWithBundles(true)
 		}
 	}
+	for _, c := range sources {
+		gone, err := diff.Missing(a.leader.Content(), c.Content(), a.old.DeletedIn(c), true)
+		if err == nil {
+			gone, err = cleaning.Pair{Partition: a.now, Log: a.leader, Holder: c, Before: a.old}.Unexplained(gone)
+		}
+		if err != nil && !bundle.IsMissing(err) {
+			a.failed(c.Log, err)
+		}
+		list = append(list, diff.SpansOf(lists.Filter(gone, func(g diff.Gone) bool { return g.Reason == diff.Latest }))...)
+		lacksKeys := err != nil || len(a.leader.Log.Uncompared(c.Log)) > 0
+		if lacksKeys && c.State == replica.Live && c.Broker == a.leader.Broker {
+			list = append(list, a.vanishedSegments(c.Log)...)
+		}
+	}
+	return list
 }
 
 // expiredIn returns the offset below which the records of a piece have expired. Those that are newer than the first ones of the
@@ -63,7 +92,7 @@ func onlyCompacts(p *model.Partition) bool {
 }
 
 // vanishedSegments returns the offsets of the segments in the middle of the leader's earlier log of which no batch is
-// left, although the cleaner has not run since.
+// left, although the cleaner has not run since. It is all that bundles without the keys can show.
 func (a *account) vanishedSegments(old *replica.Log) (list []replica.Span) {
 	now := a.leader.Log
 	if mayHaveRun := now.Partition.Cleaner().Possible != old.Partition.Cleaner().Proved; mayHaveRun {

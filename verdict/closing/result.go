@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
 	"kafsck/internal/lists"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/records/receipt"
 	"kafsck/verdict/keep"
@@ -81,6 +82,8 @@ type Result struct {
 	// Undone are the deletions of records that the earlier evidence proves, and that a new leader has forgotten. They keep no
 	// incident open.
 	Undone []UndoneDeletion
+	// Revived are the deleted keys that some replica had kept, and that have a value on a replica again or still.
+	Revived []model.Revived
 	// Skipping are the groups that have skipped records after a loss, or may have. It is empty once a restore has judged
 	// the groups, and keeps no incident open.
 	Skipping []receipt.Group
@@ -170,8 +173,18 @@ func (r *Result) IsPremature() bool { return r.Outdated && r.Fails() }
 // Incomplete reports whether the check leaves a question open.
 func (r *Result) Incomplete() bool { return len(r.Unchecked)+len(r.Open)+len(r.Errors) > 0 }
 
-// Passes reports whether nothing is missing, open or still to be exported.
-func (r *Result) Passes() bool { return !r.Fails() && !r.Incomplete() && len(r.Unsaved) == 0 }
+// Passes reports whether nothing is missing, open, back after its deletion or still to be exported.
+func (r *Result) Passes() bool {
+	return !r.Fails() && !r.Incomplete() && len(r.Unsaved)+len(r.Revived) == 0
+}
+
+// RevivedKeys counts the keys of Revived.
+func (r *Result) RevivedKeys() (n int64) {
+	for _, x := range r.Revived {
+		n += spans.Length(x.Values())
+	}
+	return n
+}
 
 // Topics returns the topics with missing records and their number.
 func (r *Result) Topics() map[string]int64 {

@@ -73,6 +73,7 @@ func (a *account) dropReplaced() {
 			first = r.position()
 		}
 	}
+	a.lastSequences = map[producer]int32{}
 	for _, x := range a.lacks {
 		switch {
 		case x.Epoch == first.epoch:
@@ -87,7 +88,10 @@ func (a *account) dropReplaced() {
 	}
 	a.pending = slices.DeleteFunc(a.pending, func(r pending) bool {
 		isReplaced := r.position().before(last[r.key])
-		if request, ok := r.Request(); ok && isReplaced && r.IsAppendTime {
+		if isReplaced {
+			a.replaced[maphash.Comparable(seed, r.Content())] = true
+		}
+		if request, ok := r.Request(); ok && isReplaced {
 			a.replaced[maphash.Comparable(seed, request)] = true
 		}
 		return isReplaced
@@ -100,6 +104,9 @@ func (a *account) noteLastRecords(last map[uint64]position, x *lack, from int64)
 	for b := range a.blocksOf(x.Copy.Log, from, x.To) {
 		if b.Summary || !x.concerns(&b) {
 			continue
+		}
+		if replica.IsNumbered(&b) {
+			a.lastSequences[producer{b.ProducerID, b.ProducerEpoch}] = b.LastSequence()
 		}
 		if a.isAborted(&b) {
 			continue
@@ -127,8 +134,20 @@ type wanted struct {
 	balance    map[int64]int64
 }
 
-// newestValue has the highest offset of a key, and its highest timestamp since the logs parted.
-type newestValue struct{ offset, writtenMs int64 }
+// newestValue describes the records of one key in the new log.
+type newestValue struct {
+	// offset is the highest of all. written is the last position of those that are no copies of earlier ones.
+	offset  int64
+	written position
+	// ms is the highest timestamp since the logs parted.
+	ms int64
+}
+
+// producer is one session of an idempotent producer.
+type producer struct {
+	id    int64
+	epoch int16
+}
 
 func (a *account) indexPending() *wanted {
 	w := &wanted{newest: map[uint64]newestValue{}, left: len(a.pending), lostBodies: map[uint64]int{}, balance: map[int64]int64{}}
@@ -147,7 +166,7 @@ func (a *account) indexPending() *wanted {
 			w.predicted.push(r.Body, r)
 		}
 		if a.old.Compacted() {
-			w.newest[r.key] = newestValue{math.MinInt64, math.MinInt64}
+			w.newest[r.key] = newestValue{math.MinInt64, position{math.MinInt32, 0}, math.MinInt64}
 		}
 	}
 	return w
@@ -188,11 +207,13 @@ func (a *account) eachNewRecord(use func(record), isDone func() bool) (searched 
 	return len(unread) == 0
 }
 
+// supersedes goes by leader epochs and offsets. A later timestamp is enough too, because offsets can have been used again without
+// a higher epoch, and because only its timestamp dates a record that a restore has sent.
 func (v newestValue) supersedes(r *pending) bool {
 	if r.lack.removed {
 		return v.offset > r.offset
 	}
-	return v.writtenMs >= r.Timestamp
+	return r.position().before(v.written) || v.ms >= r.Timestamp
 }
 
 // searchRange passes on the records that the new log has at some offsets, as l shows them. It returns what l does not show.
@@ -253,11 +274,21 @@ func (a *account) match(w *wanted, found *record) {
 	}
 	if newest, ok := w.newest[found.key]; ok {
 		newest.offset = max(newest.offset, found.offset)
-		if found.offset >= a.from {
-			newest.writtenMs = max(newest.writtenMs, found.Timestamp)
+		if found.offset >= a.from && !a.repeatsReplaced(found) {
+			newest.ms = max(newest.ms, found.Timestamp)
+			if at := (position{found.epoch, found.offset}); newest.written.before(at) && !batch.IsRestoreProducer(found.ProducerID) {
+				newest.written = at
+			}
 		}
 		w.newest[found.key] = newest
 	}
+}
+
+// repeatsReplaced reports whether a record of the new log is a retry or a replay of a lost value that a later one had replaced.
+func (a *account) repeatsReplaced(found *record) bool {
+	last, isKnown := a.lastSequences[producer{found.ProducerID, found.ProducerEpoch}]
+	isRetry := isKnown && 0 <= found.Sequence && found.Sequence <= last
+	return isRetry || a.replaced[maphash.Comparable(seed, found.Content())]
 }
 
 // mayBeReplay reports whether a record with a broker's timestamp can be a lost one that was sent again. Topics repeat

@@ -11,6 +11,7 @@ import (
 var changeNames = map[model.ChangeKind]string{
 	model.ChangeGone:          "directory gone",
 	model.ChangeOldestGone:    "oldest records gone",
+	model.ChangeUnclean:       "unclean election",
 	model.ChangeLogStartBack:  "log start went back",
 	model.ChangeWatermarkBack: "high watermark went back",
 	model.ChangeResent:        "truncated and sent again",
@@ -38,6 +39,10 @@ func ChangeProse(partition string, c model.Change) string {
 		return fmt.Sprintf("%s no directory for %s any more, and no deletion or reassignment explains that. Before, it had %s", has, partition, records)
 	case model.ChangeOldestGone:
 		return fmt.Sprintf("the copy of %s from after lacks %s of %s (%s), and the files show no retention or deletion that explains it", who, words.Offsets(c.From, c.To), partition, records)
+	case model.ChangeDamaged:
+		return fmt.Sprintf("%s of %s on %s has been damaged%s", c.File, partition, who, since)
+	case model.ChangeUnclean:
+		return fmt.Sprintf("%s has had an unclean election%s. Records that were written after that copy may be lost, although neither copy has them", partition, since)
 	case model.ChangeLogStartBack:
 		return fmt.Sprintf("the log start of %s on %s has gone back from %d to %d%s, so deleted records are readable again", partition, who, c.To, c.From, since)
 	case model.ChangeWatermarkBack:

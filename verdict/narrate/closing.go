@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/verdict"
@@ -47,6 +48,9 @@ func withClosing(v *verdict.Case, list []Headline) []Headline {
 		h.Text = words.Count(len(r.Open), "transaction", "transactions") + " from before the recovery still " + words.Plural(len(r.Open), "blocks", "block") + " read_committed consumers"
 	case r.Incomplete():
 		h.Text = "the first evidence could not be compared for " + words.Count(len(r.Unchecked)+len(r.Errors), "partition or file", "partitions or files")
+	case len(r.Revived) > 0:
+		h.Class = verdict.Differs
+		h.Text = revivedSentence(r)
 	case len(r.Unsaved) > 0:
 		h.Text = "no export has " + words.Records(closing.RecordsIn(r.Unsaved)) + " that consumers do not get, and whose abort or deletion no file proves"
 	case v.Gone.Partitions > 0 || v.Crashes.Open():
@@ -165,6 +169,19 @@ func ClosingLines(x *verdict.Closing, withOffsets bool) (out Lines) {
 	add("prestart", prestartFiles(x))
 	add("from now on", words.If(x.Closed, "kafsck report on this folder writes the postmortem, and --known with it keeps these losses out of later runs", ""))
 	return out
+}
+
+func revivedSentence(r *closing.Result) string {
+	var names []string
+	var holders []model.BrokerRef
+	for _, x := range r.Revived {
+		names = lists.AppendNew(names, x.Partition)
+		for _, on := range x.Holders {
+			holders = verdict.Union(holders, on.Broker)
+		}
+	}
+	return fmt.Sprintf("%s of %s that the earlier evidence shows as probably deleted %s on %s",
+		words.Count(r.RevivedKeys(), "key", "keys"), words.Some(names, shownTopics), words.If(r.RevivedKeys() == 1, "has a value", "have values"), Brokers(holders))
 }
 
 func stranded(list []closing.StrandedGroup) string {

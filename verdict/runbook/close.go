@@ -21,7 +21,7 @@ import (
 const closeTitle = "close the incident"
 
 // closePhase ends when the closing check has accounted for every record of all earlier evidence.
-var closePhase = phase{(*runbook).unblockProducers, (*runbook).refetchRunning, (*runbook).settleTornLast, (*runbook).compareKeys, always((*runbook).repeatDeletions), always((*runbook).close), (*runbook).repairRunning}
+var closePhase = phase{(*runbook).unblockProducers, (*runbook).refetchRunning, (*runbook).deleteRevived, (*runbook).settleTornLast, (*runbook).compareKeys, always((*runbook).repeatDeletions), always((*runbook).close), (*runbook).repairRunning}
 
 // recoverMissing ends the list with the step that saves what the closing check has missed, unless an earlier step may
 // still bring it back.
