@@ -8,6 +8,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/check"
+	"kafsck/incident/cleaning"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -55,7 +56,7 @@ func (w *dirPlanner) repairLog() {
 	if len(list) == 0 { // an index may be the only trace of missing batches
 		list = w.findingsIn(dir, finding.IndexPointsNowhere, finding.IndexWrongOffset)
 	}
-	values := logedit.LostValues(w.p, c)
+	values := cleaning.LostValues(w.p, c)
 	if c.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
 		return // what differs was being written or cleaned during the copy
 	}

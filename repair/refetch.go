@@ -6,17 +6,17 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/incident/cleaning"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
-	"kafsck/repair/logedit"
 	"kafsck/replica"
 )
 
 // refetchCut returns where a compacted follower must be cut so that it fetches the values that it lacks, or nil. A repair
 // copies only entire batches into gaps, so it cannot return a record that the cleaner took out of a batch which it kept.
 func (w *dirPlanner) refetchCut() *truncation {
-	values := logedit.LostValues(w.p, w.copy)
+	values := cleaning.LostValues(w.p, w.copy)
 	if len(values) == 0 || !w.mayFetchAgain() {
 		return nil
 	}

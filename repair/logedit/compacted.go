@@ -4,9 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/diff/splice"
 	"kafsck/incident/missed"
-	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/logdir/extent"
@@ -61,25 +59,6 @@ func (s *editor) preallocated(h *hole) bool {
 	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
 }
 
-// LostValues returns the offsets at which another replica has the latest value of a key and c does not.
-func LostValues(p *model.Partition, c *model.Copy) (out []replica.Span) {
-	for d := range lists.Pointers(p.Divergences) {
-		if d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == c || d.Bad == 1 && d.B == c) {
-			out = append(out, replica.Span{From: d.From, To: d.To})
-		}
-	}
-	return out
-}
-
-// forks reports whether this replica and o diverge below an offset, from each other or from the leader.
-func (s *editor) forks(o *model.Copy, below int64) bool {
-	return slices.ContainsFunc(s.Partition.Divergences, func(d model.Divergence) bool {
-		mine, theirs := d.A == s.Copy || d.B == s.Copy, d.A == o || d.B == o
-		return (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict) && d.From < below &&
-			(mine && theirs || d.Ruled && (d.B == s.Copy || d.B == o))
-	})
-}
-
 // checkCleaning asks for confirmation if a donor was compacted at another time, and its batches may therefore change
 // what consumers read.
 func (s *editor) checkCleaning() {
@@ -126,18 +105,6 @@ func (s *editor) checkCleaning() {
 			s.warn("this may bring back deleted keys, because the fault may instead be that " + name + " lost their tombstones")
 		}
 	}
-}
-
-// bringsBackMissed reports whether a patch has records that their replica keeps only because it has missed a tombstone or
-// a marker.
-func (s *editor) bringsBackMissed(p splice.Patch) bool {
-	missed := s.Partition.MissedRanges()
-	for _, run := range p.Runs {
-		if spans.OverlapsSorted(missed, run.Base, run.Next()) {
-			return true
-		}
-	}
-	return false
 }
 
 // warn makes the action require confirmation, and adds why to its evidence.

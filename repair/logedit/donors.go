@@ -1,12 +1,12 @@
 package logedit
 
 import (
-	"math"
 	"slices"
 
 	"kafsck/diff/splice"
+	"kafsck/incident/cleaning"
+	"kafsck/incident/model"
 	"kafsck/internal/lists"
-	"kafsck/internal/spans"
 	"kafsck/repair/assemble"
 	"kafsck/repair/epochfile"
 )
@@ -50,34 +50,14 @@ func (s *editor) findPatch(h *hole) {
 	}
 }
 
-// patchCompacted fills a hole of a compacted log. It prefers a donor with exactly the batches that the damaged headers
-// describe, and otherwise takes the donor with the most bytes there. Replicas are cleaned at different times, so the
-// batches around the hole may differ. Only the epochs can therefore show that the donor has not diverged.
+// patchCompacted fills a hole of a compacted log.
 func (s *editor) patchCompacted(h *hole) {
-	accepted := splice.Twin | splice.NextEpoch
-	if s.target.Epochs.Has(h.Next.Epoch) {
-		accepted |= splice.Checkpoint
+	donors := s.Others
+	if h.kind == missingOffsets && !s.filesShowMissing(h.From, h.To) { // the unreadable bytes of a damaged donor may hold tombstones for these values
+		donors = lists.Without(donors, func(o *model.Copy) bool { return epochfile.IsDamaged(o.Log) })
 	}
-	wanted := h.Hole
-	if s.lacksMore(h) { // otherwise only the batches of the damaged headers would be taken
-		wanted.Bytes = 0
-	}
-	for _, o := range s.Others {
-		if h.same || !s.Partition.Ruling.Judged && len(s.Partition.Errors) > 0 || s.forks(o, h.Next.Next()) || o.Log.LogEndOffset < h.To || o.Log.LogStartOffset > max(h.From, s.log.LogStartOffset) {
-			continue
-		}
-		if h.kind == missingOffsets && epochfile.IsDamaged(o.Log) && !s.filesShowMissing(h.From, h.To) {
-			continue // the unreadable bytes of a damaged donor may hold tombstones for these values
-		}
-		p := s.target.Within(&wanted, o.Log, accepted)
-		if s.bringsBackMissed(p) {
-			continue
-		}
-		if h.same = wanted.Described() && p.CRCSum == h.sum && p.Bytes == h.Bytes; h.same || p.Bytes > h.patch.Bytes {
-			// A donor that lacks an earlier value has applied a tombstone, which may have been in this hole.
-			h.patch, h.fewer = p, !h.same && (p.Bytes < h.Bytes || spans.Overlaps(LostValues(s.Partition, o), math.MinInt64, h.From))
-		}
-	}
+	p := cleaning.FindPatch(s.Partition, s.Copy, s.target, h.Hole, s.lacksMore(h), donors)
+	h.patch, h.same, h.fewer = p.Patch, p.IsSame, p.HasFewer
 }
 
 // donorNames names the brokers that a hole's patch comes from.

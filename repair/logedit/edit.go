@@ -6,6 +6,7 @@ import (
 
 	"kafsck/diff/splice"
 	"kafsck/epoch"
+	"kafsck/incident/cleaning"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/past"
@@ -84,7 +85,7 @@ type editor struct {
 
 	hiding []*logdir.Segment // segments without a batch that begin below the end of the last one; they are removed
 
-	lostValues  []replica.Span           // see LostValues
+	lostValues  []replica.Span           // see cleaning.LostValues
 	orphaned    []int64                  // see Orphans
 	emptied     []extent.Missing         // see extent.Past
 	markers     []int64                  // offsets of missing abort markers, ascending
@@ -142,7 +143,7 @@ func newEditor(in Input) *editor {
 	log := in.Copy.Log
 	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*model.Copy{},
 		target:     splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
-		lostValues: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
+		lostValues: cleaning.LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
 	s.emptied = past.Of(in.Partition, in.Copy).Emptied
 	for _, o := range in.Others {
 		s.donors, s.copyOf[o.Log] = append(s.donors, o.Log), o
