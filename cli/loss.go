@@ -78,7 +78,7 @@ func runLoss(ctx context.Context, a *console.App, r *request.Request, o *lossOpt
 
 // lossCase runs the verb on discovered inputs.
 func lossCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *lossOptions, opt incident.Options) error {
-	opt.Compare, opt.Hanging = true, true
+	opt.Compare, opt.Hanging, opt.CountsKeys = true, true, true
 	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err

@@ -170,6 +170,7 @@ func verdictCase(ctx context.Context, a *console.App, r *request.Request, c *log
 func withVerdictChecks(c *logdir.Case, opt incident.Options) incident.Options {
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
 	opt.CountsPartial = true
+	opt.CountsKeys = true
 	opt.RetentionAtMs = presentMs(c)
 	return opt
 }

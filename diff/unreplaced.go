@@ -11,8 +11,8 @@ import (
 	"kafsck/replica/counterpart"
 )
 
-// Witness is a copy of a compacted log whose records at the offsets In may replace those of another copy. Its transaction
-// markers count wherever they are.
+// Witness is a copy of a compacted log whose records count at the ascending offsets In. Its transaction markers count wherever
+// they are.
 type Witness struct {
 	Content
 	In []replica.Span
@@ -31,10 +31,7 @@ func Unreplaced(holder Content, offsets []replica.Span, witnesses []Witness) (re
 			keys.add(e.key, candidate{offset: e.offset})
 		}
 	}
-	all := make([]outcomes, len(witnesses))
-	for i, w := range witnesses {
-		all[i].content = w.Content
-	}
+	all := outcomesOf(witnesses)
 	for i := 0; i < len(witnesses) && keys.waiting(); i++ {
 		for e, err := range streamIn(witnesses[i].Content, spans.Clip(witnesses[i].In, offsets[0].From, math.MaxInt64)) {
 			if err != nil {
@@ -49,14 +46,27 @@ func Unreplaced(holder Content, offsets []replica.Span, witnesses []Witness) (re
 		}
 	}
 	latest, err := keys.appendLatest(nil)
-	for _, o := range all {
-		err = cmp.Or(err, o.err)
-	}
 	lists.SortBy(latest, func(c candidate) int64 { return c.offset })
 	for _, c := range latest {
 		rest = spans.Append(rest, replica.Span{From: c.offset, To: c.offset + 1})
 	}
-	return rest, err
+	return rest, cmp.Or(err, errorOf(all))
+}
+
+func outcomesOf(witnesses []Witness) []outcomes {
+	all := make([]outcomes, len(witnesses))
+	for i, w := range witnesses {
+		all[i].content = w.Content
+	}
+	return all
+}
+
+// errorOf returns the first failed read of some outcomes.
+func errorOf(all []outcomes) (err error) {
+	for _, o := range all {
+		err = cmp.Or(err, o.err)
+	}
+	return err
 }
 
 // isCommitted reports whether consumers get a record. If its own copy has no marker for it, the others must agree on a commit.

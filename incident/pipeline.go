@@ -161,6 +161,9 @@ func (inc *Incident) compareCopies(ctx context.Context, p *model.Partition, loss
 		} else {
 			known.Losses(opt.Known, p)
 		}
+		if opt.CountsKeys {
+			succeeded(p, losses.CountKeys())
+		}
 	}
 	if opt.Files && len(p.Losses) == 0 && lacksLeader(p) {
 		succeeded(p, inc.reportTruncated(p, losses))

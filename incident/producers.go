@@ -81,6 +81,7 @@ func (inc *Incident) countPartial(ctx context.Context) (trace *txns.Trace, count
 	other := inc.With(func(o *Options) {
 		o.Match = func(topic string, _ int32) bool { return names[topic] || slices.Contains(model.InternalTopics, topic) }
 		o.CountsPartial = false
+		o.CountsKeys = false
 		o.Files = false
 		o.Records = false
 		o.Progress = nil

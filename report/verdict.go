@@ -35,12 +35,13 @@ type verdictLine struct {
 }
 
 type totalsLine struct {
-	Partitions   int           `json:"partitions"`
-	Committed    verdict.Count `json:"committed"`
-	Unproven     verdict.Count `json:"unproven"`
-	Acknowledged verdict.Count `json:"acknowledged,omitzero"`
-	Recoverable  verdict.Count `json:"recoverable"`
-	HeldBy       []brokerID    `json:"heldBy"`
+	Partitions   int              `json:"partitions"`
+	Committed    verdict.Count    `json:"committed"`
+	Unproven     verdict.Count    `json:"unproven"`
+	Acknowledged verdict.Count    `json:"acknowledged,omitzero"`
+	Recoverable  verdict.Count    `json:"recoverable"`
+	HeldBy       []brokerID       `json:"heldBy"`
+	Keys         *model.KeyCounts `json:"keys,omitempty"`
 }
 
 type lossEventLine struct {
@@ -126,7 +127,7 @@ func (j *JSON) hotCopies(list []model.HotCopy) {
 }
 
 func totalsLineOf(t verdict.Totals) totalsLine {
-	return totalsLine{t.Partitions, t.Committed, t.Unproven, t.Acknowledged, t.Recoverable, brokerIDsOf(t.Holders)}
+	return totalsLine{t.Partitions, t.Committed, t.Unproven, t.Acknowledged, t.Recoverable, brokerIDsOf(t.Holders), t.Keys.IfKnown()}
 }
 
 func periodOf(from, to int64) (p periodFields) {

@@ -176,6 +176,8 @@ type Totals struct {
 	InternalOnly int
 	// MayHaveMore is set if there may be lost records outside the ranges, as on a replica that is not among the inputs.
 	MayHaveMore bool
+	// Keys is nil unless Lost has records of compacted topics.
+	Keys *model.KeyCounts
 }
 
 // Total adds up the losses of one partition of a topic.
@@ -189,6 +191,7 @@ func Total(topic string, losses []model.Loss) Totals {
 			continue
 		}
 		t.Partitions = 1
+		t.Keys = t.Keys.Plus(l.Keys)
 		if l.Committed == commitment.No {
 			t.Acknowledged.Add(c)
 		}
@@ -238,6 +241,7 @@ func (t *Totals) Add(o Totals) {
 	t.Recoverable.Add(o.Recoverable)
 	t.Holders = Union(t.Holders, o.Holders...)
 	t.Partitions += o.Partitions
+	t.Keys = t.Keys.Plus(o.Keys)
 	t.InternalOnly += o.InternalOnly
 	t.MayHaveMore = t.MayHaveMore || o.MayHaveMore
 }

@@ -41,6 +41,12 @@ func NewRecordFilter(s Selectors, values ValueFormat) (*RecordFilter, error) {
 	return f, nil
 }
 
+// ErrKeyEffect refuses a condition that no record could satisfy.
+var ErrKeyEffect error = exit.Usagef("--where: only kafsck export --lost knows the field %s", query.KeyEffect)
+
+// AsksKeyEffect reports whether the condition uses that field.
+func (w *RecordFilter) AsksKeyEffect() bool { return w != nil && w.Uses(query.KeyEffect) }
+
 // Keeps reports whether a record matches.
 func (w *RecordFilter) Keeps(r *export.Record) bool {
 	if w == nil {
@@ -49,6 +55,9 @@ func (w *RecordFilter) Keeps(r *export.Record) bool {
 	x := &w.exported
 	x.log = w.logOfExport(r.Place, r.File)
 	x.state = r.State
+	if r.Lost != nil {
+		x.log.KeyEffect = r.Lost.KeyEffect
+	}
 	x.record = segment.Record{Record: *r.Origin.Record, Frame: r.Origin.Frame, Legacy: r.Origin.Legacy}
 	return x.matcher.Record(&x.log, &x.record, &w.doubts)
 }

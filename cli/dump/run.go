@@ -60,6 +60,9 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 	needsRecords := decode || opt.OnlyValues || opt.picksRecords()
 	opt.Records = opt.Records || needsRecords
 	where, err := newWhereFilter(opt)
+	if where.AsksKeyEffect() {
+		err = ErrKeyEffect
+	}
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"kafsck/diff"
 	"kafsck/incident/model"
 	"kafsck/incident/txns"
 	"kafsck/records/export"
@@ -48,6 +49,10 @@ func (x *Exporter) withOwnMarkers(ctx context.Context, p *model.Partition, sourc
 			r.State = visibility.Open
 		case !s.Committed && markers != nil:
 			r.State = markers.stateOf(ctx, r)
+		}
+		if effect := p.KeyEffects[diff.Position{Epoch: r.LeaderEpoch, Offset: r.Offset}]; effect != "" && r.Lost != nil {
+			r.Lost = new(*r.Lost)
+			r.Lost.KeyEffect = string(effect)
 		}
 		return x.keepsLost(s, r)
 	}

@@ -95,6 +95,10 @@ func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Expor
 	if x.where, err = dump.NewRecordFilter(o.Selectors, ""); err == nil && o.Against != "" {
 		err = x.applyAgainst(c, opt)
 	}
+	opt.CountsKeys = x.where.AsksKeyEffect()
+	if opt.CountsKeys && (!o.Lost || o.Missing) {
+		return nil, dump.ErrKeyEffect
+	}
 	return x, err
 }
 

@@ -76,6 +76,9 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 		q.Pattern = nil // The selectors alone choose, so markers count as they do for dump and export.
 	}
 	where, err := dump.NewRecordFilter(opt.Selectors, opt.Values)
+	if where.AsksKeyEffect() {
+		err = dump.ErrKeyEffect
+	}
 	if err != nil {
 		return err
 	}

@@ -1,8 +1,10 @@
 package loss
 
 import (
+	"cmp"
 	"context"
 	"iter"
+	"math"
 	"slices"
 
 	"kafsck/diff"
@@ -31,11 +33,12 @@ func (j *Finder) findRepairSources(leader *model.Copy, losses []model.Loss) erro
 		}
 		own = p.Copies[i]
 	}
-	if own.State != replica.Live || p.Compacted() {
+	if own.State != replica.Live {
 		return nil
 	}
+	search := newRepairSearch(p, own)
 	for l := range lists.Pointers(losses) {
-		isDefect := cut || l.Cause == model.CauseDamage || l.Cause == model.CauseMissingRange
+		isDefect := cut || slices.Contains([]string{model.CauseDamage, model.CauseMissingRange, model.CauseRecordLoss}, l.Cause)
 		if !l.Counts() || l.Basis != "copy" || !isDefect {
 			continue
 		}
@@ -44,10 +47,10 @@ func (j *Finder) findRepairSources(leader *model.Copy, losses []model.Loss) erro
 			from = min(from, leader.Log.LogEndOffset)
 		}
 		var err error
-		l.MendedBy, err = repairSources(p, own, from, *l.To)
+		l.MendedBy, err = search.sources(from, *l.To, cut)
 		if bundle.IsMissing(err) {
 			j.Estimates.Add(err)
-			l.MendedBy = likelySources(own, l)
+			l.MendedBy = likelySources(p, own, l)
 		} else if err != nil {
 			return err
 		}
@@ -55,10 +58,10 @@ func (j *Finder) findRepairSources(leader *model.Copy, losses []model.Loss) erro
 	return nil
 }
 
-// likelySources stands in for repairSources where bundles lack the headers around a hole. It names the other live
-// replicas that hold a loss, if c has an intact batch after it.
-func likelySources(c *model.Copy, l *model.Loss) (out []model.BrokerRef) {
-	if last := lists.LastOrNil(c.Log.Lineage); last == nil || last.To <= *l.To {
+// likelySources stands in for a repairSearch where bundles lack the headers around a hole. It names the other live
+// replicas that hold a loss, if c has an intact batch after it. In a compacted log, only the batches show that.
+func likelySources(p *model.Partition, c *model.Copy, l *model.Loss) (out []model.BrokerRef) {
+	if last := lists.LastOrNil(c.Log.Lineage); last == nil || last.To <= *l.To || p.CompactedAt(*l.From) {
 		return nil
 	}
 	for _, holder := range l.Copies {
@@ -69,58 +72,67 @@ func likelySources(c *model.Copy, l *model.Loss) (out []model.BrokerRef) {
 	return out
 }
 
-// repairSources names the brokers from which a repair fills all holes in [from, to) of c. It returns nil
-// if there is no hole, or if one cannot be filled or was not examined.
-func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []model.BrokerRef, err error) {
-	if p.Assumed { // an assumed pairing supplies no repair
-		return nil, nil
-	}
-	log := c.Log
-	if log.Sparse || log.Swapped || to > log.LogEndOffset {
-		return nil, nil
-	}
-	var others []*replica.Log
-	copyOf := map[*replica.Log]*model.Copy{log: c}
+// repairSearch finds the brokers from which a repair fills the holes of one log.
+type repairSearch struct {
+	compactedDonors
+	isCompacted bool
+	copyOf      map[*replica.Log]*model.Copy
+}
+
+func newRepairSearch(p *model.Partition, c *model.Copy) *repairSearch {
+	s := &repairSearch{compactedDonors{p: p, copy: c, found: map[int64]*model.Copy{}}, p.Compacted() || c.Log.Sparse, map[*replica.Log]*model.Copy{c.Log: c}}
 	for _, o := range p.ReadableLive() {
-		if o.Broker != c.Broker && !o.Log.Swapped && !o.Log.Sparse {
-			others, copyOf[o.Log] = append(others, o.Log), o
+		if o.Broker != c.Broker && !o.Log.Swapped && (s.isCompacted || !o.Log.Sparse) {
+			s.others, s.copyOf[o.Log] = append(s.others, o), o
 		}
 	}
+	return s
+}
+
+// sources names the brokers that fill all holes in [from, to). It returns nil if there is no hole, or if one cannot be filled or
+// was not examined. hasIntact is set if those offsets also have batches that are not lost themselves.
+func (s *repairSearch) sources(from, to int64, hasIntact bool) (out []model.BrokerRef, err error) {
+	log := s.copy.Log
+	if s.p.Assumed || log.Swapped || to > log.LogEndOffset { // an assumed pairing supplies no repair
+		return nil, nil
+	}
 	read := &logread.Reader{Ctx: context.Background()}
-	t := splice.NewTarget(read, log, false)
+	t := splice.NewTarget(read, log, s.isCompacted)
 	t.Blocks = func(l *replica.Log, from, to int64) iter.Seq[block.Block] {
-		return logread.Each(read, diff.Exact(copyOf[l].Content()).Blocks(from, to))
+		return logread.Each(read, diff.Exact(s.copyOf[l].Content()).Blocks(from, to))
 	}
 	var h splice.Hole
 	var bytes int64
-	begin := intactBefore(t, from)
+	begin := intactBefore(t, from, s.isCompacted)
 	isAtStart := log.LogStartOffset <= from && len(log.Lineage) > 0 && from < log.Lineage[0].From
 	if isAtStart { // no batch precedes the hole, as after the oldest segments were emptied
-		begin = from
 		h.From = from
+		if s.isCompacted {
+			h.From = log.LogStartOffset
+		}
+		begin = h.From
 	}
 	for b := range t.Blocks(log, begin, log.LogEndOffset) {
 		bytes += b.Length
 		isOutOfOrder := b.Flaws == 0 && b.Base < h.From
-		if bytes > maxMendBytes || isOutOfOrder {
+		lacksRecord := s.isCompacted && !hasIntact && b.Flaws == 0 && b.Base < to && from < b.Next()
+		if bytes > maxMendBytes || isOutOfOrder || lacksRecord {
 			return nil, read.Err()
 		}
 		if b.Flaws != 0 {
 			h.Headers = append(h.Headers, b)
+			h.Bytes += b.Length
 			continue
 		}
 		h.Next, h.To = &b, b.Base
-		if (h.Prev != nil || isAtStart) && (h.Headers != nil || h.From < h.To) {
-			donors, err := donorsFor(log, h.Span, others)
-			if err != nil {
-				return nil, err
-			}
-			sources := t.Sources(&h, donors...)
+		isGap := h.From < h.To && !(s.isCompacted && hasIntact)
+		if (h.Prev != nil || isAtStart) && (h.Headers != nil || isGap) {
+			sources, err := s.fill(t, &h)
 			if sources == nil {
-				return nil, read.Err()
+				return nil, cmp.Or(err, read.Err())
 			}
 			for _, l := range sources {
-				out = lists.AppendNew(out, copyOf[l].Broker)
+				out = lists.AppendNew(out, s.copyOf[l].Broker)
 			}
 		}
 		if h = (splice.Hole{Prev: &b, Span: replica.Span{From: b.Next()}}); b.Base >= to {
@@ -131,6 +143,22 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 		out = nil
 	}
 	return out, read.Err()
+}
+
+// fill returns the logs that fill one hole.
+func (s *repairSearch) fill(t *splice.Target, h *splice.Hole) ([]*replica.Log, error) {
+	if s.isCompacted {
+		donor, err := s.of(t, *h)
+		if donor == nil {
+			return nil, err
+		}
+		return []*replica.Log{donor.Log}, nil
+	}
+	donors, err := donorsFor(s.copy.Log, h.Span, model.Logs(s.others))
+	if err != nil {
+		return nil, err
+	}
+	return t.Sources(h, donors...), nil
 }
 
 // donorsFor returns the logs that may have some of what log lacks in a hole.
@@ -145,15 +173,18 @@ func donorsFor(log *replica.Log, hole replica.Span, others []*replica.Log) (dono
 }
 
 // intactBefore returns the base of the intact batch before an offset, or the log end if none is near.
-func intactBefore(t *splice.Target, at int64) int64 {
+func intactBefore(t *splice.Target, at int64, mayHaveGap bool) int64 {
 	const most = 64 // the most damaged batches to step over
 	for i := 0; i < most && at > t.Log.LogStartOffset; i++ {
 		found := slices.Collect(t.Blocks(t.Log, at-1, at))
+		for distance := int64(2); len(found) == 0 && mayHaveGap && distance/2 <= at-t.Log.LogStartOffset; distance = 2 * min(distance, math.MaxInt64/2) {
+			found = slices.Collect(t.Blocks(t.Log, at-distance, at))
+		}
 		if len(found) == 0 {
 			break
 		}
-		at = found[0].Base
-		if found[0].Flaws == 0 {
+		at = lists.Last(found).Base
+		if lists.Last(found).Flaws == 0 {
 			return at
 		}
 	}
@@ -167,7 +198,7 @@ func FindKeptRepairSources(p *model.Partition, leader, follower *model.Copy, kep
 			continue
 		}
 		for _, c := range []*model.Copy{follower, leader} {
-			refs, err := repairSources(p, c, k.From, k.To)
+			refs, err := newRepairSearch(p, c).sources(k.From, k.To, true)
 			if err != nil {
 				return err
 			}

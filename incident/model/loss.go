@@ -78,6 +78,9 @@ type Loss struct {
 	// log ends. The counts may then include markers, and aborted, compacted or retried records. FirstMs and LastMs may
 	// be those of the nearest batches outside the range.
 	Estimated bool
+	// Keys counts those whose latest record is among the lost ones. It is set only for a compacted topic, if a copy has the records and
+	// no repair brings them back.
+	Keys *KeyCounts `cbor:",omitempty"`
 	// Parts splits the loss by which replicas hold which records. It is set only for a divergence in a compacted
 	// partition. HeldBy and Copies then list every replica that holds any part. See Pieces.
 	Parts []Loss

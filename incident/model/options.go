@@ -105,6 +105,8 @@ type Options struct {
 	AmongNamed bool
 	// CountsPartial sets Partition.Partial. It needs Compare and Transactions.
 	CountsPartial bool
+	// CountsKeys sets Loss.Keys. It needs Compare.
+	CountsKeys bool
 	// FilesOnly checks only file names, sizes and small files, and compares nothing. Of the .log files it reads
 	// only the few bytes that a starting broker reads to find the log end.
 	FilesOnly bool

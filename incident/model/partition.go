@@ -121,6 +121,8 @@ type Partition struct {
 	Changed *ChangeRow `cbor:",omitempty"`
 	// Missed lists the copies that never got a tombstone or a transaction marker. Each entry has a divergence too.
 	Missed []*Missed
+	// KeyEffects has the lost records that Loss.Keys counts.
+	KeyEffects map[diff.Position]diff.KeyEffect `cbor:"-"`
 	// MinISR is the leader's min.insync.replicas, or 0 if the inputs do not show it.
 	MinISR int
 	// Unreadable lists records that another copy has, at offsets where the leader's disk has bad sectors. They can be

@@ -86,5 +86,8 @@ func appendLost(b []byte, l *Lost) []byte {
 	if mark.By != "" {
 		b = recordjson.AppendString(append(b, `,"duplicateBy":`...), mark.By)
 	}
+	if l.KeyEffect != "" {
+		b = recordjson.AppendString(append(b, `,"keyEffect":`...), l.KeyEffect)
+	}
 	return b
 }

@@ -70,6 +70,8 @@ type Lost struct {
 	Acknowledged string // all, leader, no, unknown
 	Cause        string
 	Mark         Mark
+	// KeyEffect is a diff.KeyEffect, or "". Only an export whose condition uses it sets it.
+	KeyEffect string
 }
 
 // The values of Lost.Cause for records that are still at their offsets in the new log, but belong to a committed

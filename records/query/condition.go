@@ -51,8 +51,11 @@ func (c *Condition) Lacks(k *Kind) string { return c.lacks[k] }
 func (c *Condition) OfBatch() bool { return c.batch }
 
 // NeedsTransactions reports whether the condition uses transactionState, which only the rest of the log can give.
-func (c *Condition) NeedsTransactions() bool {
-	return slices.ContainsFunc(c.slots, func(s slot) bool { return s.field[Record] != nil && s.field[Record].Name == transactionState })
+func (c *Condition) NeedsTransactions() bool { return c.Uses(transactionState) }
+
+// Uses reports whether the condition has a field of records.
+func (c *Condition) Uses(name string) bool {
+	return slices.ContainsFunc(c.slots, func(s slot) bool { return s.field[Record] != nil && s.field[Record].Name == name })
 }
 
 // ComparesTime reports whether the condition compares a timestamp, which a line of that kind may lack.

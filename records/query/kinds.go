@@ -149,6 +149,9 @@ var recordTime = when("timestamp", "", func(l *Line) int64 { return l.Record.Tim
 
 const transactionState = "transactionState"
 
+// KeyEffect is the name of the field that only lost records of compacted topics have.
+const KeyEffect = "keyEffect"
+
 var recordFields = slices.Concat(decodedFields, []Field{
 	num("offset", "", func(l *Line) int64 { return l.Record.Offset }),
 	sizeOf("keySize", recordKey),
@@ -174,6 +177,9 @@ var recordFields = slices.Concat(decodedFields, []Field{
 	}),
 	renamed("(grep, export, or a condition that uses it)", str(transactionState, "none, committed, aborted, open, hanging or unknown; a marker has the outcome that it gives",
 		func(l *Line) string { return l.Transaction })),
+	renamed("(export --lost with a condition that uses it)", strMaybe(KeyEffect,
+		"older-value, no-value or deleted-key: what consumers of a compacted topic get in place of this latest record of its key; nil if they lack nothing",
+		func(l *Line) string { return l.KeyEffect })),
 	document("metadata", "for __cluster_metadata: metadata.type, metadata.version, metadata.data.…", func(l *Line) json.Marshaler { return l.Metadata }),
 	document("decoded", "for internal topics: decoded.…", func(l *Line) json.Marshaler { return l.Decoded }),
 	strMaybe("undecoded", "why the field \"metadata\", \"decoded\" or \"controlType\" is missing", func(l *Line) string { return l.Why }),

@@ -33,6 +33,7 @@ type Line struct {
 	ShowsDecoded bool
 	// Transaction is the value of transactionState. It need only be set if Condition.NeedsTransactions.
 	Transaction string
+	KeyEffect   string
 
 	IndexKind  string // IndexFile: index, timeindex, txnindex
 	Index      segment.IndexShape

@@ -92,6 +92,8 @@ type Log struct {
 	// TransactionOf, if set, gives the state of a transactional record to a condition that uses it. It is called only from the
 	// goroutine that reads the results.
 	TransactionOf func(*segment.Record) visibility.TransactionState
+	// KeyEffect is that field of the one lost record that is being tested.
+	KeyEffect string
 
 	Offsets, Times, Epochs Range
 }

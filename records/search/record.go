@@ -76,6 +76,7 @@ func (m *Matcher) test(log *Log, r *segment.Record, hasLiterals bool, doubts *Do
 	}
 	if m.where != nil {
 		m.describe(log)
+		m.line.KeyEffect = log.KeyEffect
 		cause = cmp.Or(cause, registry.Cause(m.query.Where.UndecodableCause(&m.line)))
 		failedBefore := m.where.Failed
 		asksTransaction := matches && m.needsTransactions

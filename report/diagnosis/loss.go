@@ -2,10 +2,12 @@ package diagnosis
 
 import (
 	"io"
+	"slices"
 
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/logdir"
+	"kafsck/records/query"
 	"kafsck/report/page"
 )
 
@@ -43,5 +45,9 @@ func (t *Losses) Add(x *model.Partition) {
 func (t *Losses) Print(w io.Writer) error {
 	s := t.verdict().sheet(page.LongestText, 0)
 	t.chart.placeIn(s)
+	if t.printer.verdict.Gone.Keys.Any() && t.Paths.Again != nil {
+		command := t.Paths.Again("export", "--lost", "--quiet", "--where", query.KeyEffect+" != nil", "--value-format", "text")
+		s.bottom = slices.Insert(s.bottom, 0, "To see those keys: "+command)
+	}
 	return page.Write(w, append(page.MixedHeadline(t.Paths), s.lines()...))
 }

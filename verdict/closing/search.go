@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/diff"
 	"kafsck/internal/spans"
 	"kafsck/records/receipt"
 	"kafsck/replica"
@@ -49,36 +50,28 @@ func (a *account) search() {
 	a.pending = a.pending[:0]
 }
 
-// position orders the records of all histories of a partition.
-type position struct {
-	epoch  int32
-	offset int64
+func (r *pending) position() diff.Position {
+	return diff.Position{Epoch: r.lack.Epoch, Offset: r.offset}
 }
-
-func (p position) before(o position) bool {
-	return cmp.Or(cmp.Compare(p.epoch, o.epoch), cmp.Compare(p.offset, o.offset)) < 0
-}
-
-func (r *pending) position() position { return position{r.lack.Epoch, r.offset} }
 
 // dropReplaced accounts for the pending records whose key has a later record in the first evidence. That one is
 // accounted for in its turn.
 func (a *account) dropReplaced() {
-	last := make(map[uint64]position, len(a.pending))
+	last := make(map[uint64]diff.Position, len(a.pending))
 	first := a.pending[0].position()
 	for i := range a.pending {
 		r := &a.pending[i]
 		last[r.key] = r.position()
-		if r.position().before(first) {
+		if r.position().Before(first) {
 			first = r.position()
 		}
 	}
 	a.lastSequences = map[producer]int32{}
 	for _, x := range a.lacks {
 		switch {
-		case x.Epoch == first.epoch:
-			a.noteLastRecords(last, x, max(x.From, first.offset))
-		case x.Epoch > first.epoch:
+		case x.Epoch == first.Epoch:
+			a.noteLastRecords(last, x, max(x.From, first.Offset))
+		case x.Epoch > first.Epoch:
 			a.noteLastRecords(last, x, x.From)
 		}
 	}
@@ -87,7 +80,7 @@ func (a *account) dropReplaced() {
 		a.replaced = map[uint64]bool{}
 	}
 	a.pending = slices.DeleteFunc(a.pending, func(r pending) bool {
-		isReplaced := r.position().before(last[r.key])
+		isReplaced := r.position().Before(last[r.key])
 		if isReplaced {
 			a.replaced[maphash.Comparable(seed, r.Content())] = true
 		}
@@ -100,7 +93,7 @@ func (a *account) dropReplaced() {
 }
 
 // noteLastRecords raises the positions of some keys to those of their records in a lack.
-func (a *account) noteLastRecords(last map[uint64]position, x *lack, from int64) {
+func (a *account) noteLastRecords(last map[uint64]diff.Position, x *lack, from int64) {
 	for b := range a.blocksOf(x.Copy.Log, from, x.To) {
 		if b.Summary || !x.concerns(&b) {
 			continue
@@ -112,8 +105,8 @@ func (a *account) noteLastRecords(last map[uint64]position, x *lack, from int64)
 			continue
 		}
 		for r, err := range recordsOf(x.Copy.Log, &b, a.decompressors.lost) {
-			at := position{x.Epoch, r.offset}
-			if known, ok := last[r.key]; ok && err == nil && known.before(at) {
+			at := diff.Position{Epoch: x.Epoch, Offset: r.offset}
+			if known, ok := last[r.key]; ok && err == nil && known.Before(at) {
 				last[r.key] = at
 			}
 		}
@@ -138,7 +131,7 @@ type wanted struct {
 type newestValue struct {
 	// offset is the highest of all. written is the last position of those that are no copies of earlier ones.
 	offset  int64
-	written position
+	written diff.Position
 	// ms is the highest timestamp since the logs parted.
 	ms int64
 }
@@ -166,7 +159,7 @@ func (a *account) indexPending() *wanted {
 			w.predicted.push(r.Body, r)
 		}
 		if a.old.Compacted() {
-			w.newest[r.key] = newestValue{math.MinInt64, position{math.MinInt32, 0}, math.MinInt64}
+			w.newest[r.key] = newestValue{math.MinInt64, diff.Position{Epoch: math.MinInt32, Offset: 0}, math.MinInt64}
 		}
 	}
 	return w
@@ -213,7 +206,7 @@ func (v newestValue) supersedes(r *pending) bool {
 	if r.lack.removed {
 		return v.offset > r.offset
 	}
-	return r.position().before(v.written) || v.ms >= r.Timestamp
+	return r.position().Before(v.written) || v.ms >= r.Timestamp
 }
 
 // searchRange passes on the records that the new log has at some offsets, as l shows them. It returns what l does not show.
@@ -276,7 +269,7 @@ func (a *account) match(w *wanted, found *record) {
 		newest.offset = max(newest.offset, found.offset)
 		if found.offset >= a.from && !a.repeatsReplaced(found) {
 			newest.ms = max(newest.ms, found.Timestamp)
-			if at := (position{found.epoch, found.offset}); newest.written.before(at) && !batch.IsRestoreProducer(found.ProducerID) {
+			if at := (diff.Position{Epoch: found.epoch, Offset: found.offset}); newest.written.Before(at) && !batch.IsRestoreProducer(found.ProducerID) {
 				newest.written = at
 			}
 		}

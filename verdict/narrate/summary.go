@@ -20,6 +20,7 @@ func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, cau
 		rows.Add("recoverable", RecoverableProse(*v.Totals(k)))
 		return rows
 	}
+	rows.Add("keys", LostKeys(v.Gone))
 	if events := v.Events(); len(events) != 1 || !slices.ContainsFunc(reported, events[0].Same) {
 		rows = append(rows, CauseRows(events, causes)...)
 	}

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -84,6 +85,24 @@ func (p *Partition) Ranges() []receipt.Loss {
 		return nil
 	}
 	return p.Described.Ranges
+}
+
+// LostSinceMs returns the time of the first election that has cost exported records. otherwise stands for a loss without one.
+func (p *Partition) LostSinceMs(otherwise int64) int64 {
+	var times []int64
+	for _, l := range p.Ranges() {
+		switch {
+		case l.Saved == receipt.NoCopy || l.Saved == receipt.Undetermined:
+		case l.Election != nil && l.Election.TimeMs > 0:
+			times = append(times, l.Election.TimeMs)
+		default:
+			times = append(times, otherwise)
+		}
+	}
+	if len(times) == 0 {
+		return otherwise
+	}
+	return slices.Min(times)
 }
 
 // LostFrom returns the offset at which the last loss of the partition begins, or 0 if the export does not say.

@@ -78,6 +78,13 @@ func KeyOf(body []byte) []byte {
 	return body[n : n+int(length)]
 }
 
+// HasValue reports whether the value in a body is not null.
+func HasValue(body []byte) bool {
+	keyLength, n := binary.Varint(body)
+	length, _ := binary.Varint(body[n+int(max(keyLength, 0)):])
+	return length >= 0
+}
+
 var (
 	states = []visibility.TransactionState{visibility.None, visibility.Committed, visibility.Aborted, visibility.Open, visibility.Hanging, visibility.Unknown}
 	marks  = []export.MarkKind{"", export.Absent, export.Superseded, export.Duplicate, export.NotCompared}

@@ -329,7 +329,8 @@ func (r *Restore) checkLimits(t *Topic) {
 	case age > limit:
 		note(&r.Warnings, CheckRetention, "", 0, "The oldest record is %s old, and retention.ms is %s. Such records may be deleted within minutes; raise the setting if consumers need longer.", span(age), span(limit))
 	}
-	if limit := live.Number("delete.retention.ms", math.MaxInt64); t.Compacted && age > limit {
+	hasGap := slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.hasGap && p.redirected() })
+	if limit := live.Number("delete.retention.ms", math.MaxInt64); t.Compacted && hasGap && age > limit {
 		note(&r.Warnings, CheckRetention, "", 0, "The oldest record is %s old, and tombstones are kept for %s. A key that was deleted since may come back.", span(age), span(limit))
 	}
 }

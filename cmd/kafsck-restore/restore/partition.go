@@ -33,6 +33,7 @@ type Partition struct {
 	records *match.Partition // nil if the live log was not consulted
 	reader  reader
 	fork    int64 // the offset from which the live log was read
+	hasGap  bool  // it lacks some offset from there on
 	planned planned
 	// compared has the results of compareRange.
 	compared map[*receipt.Loss]comparison
@@ -88,6 +89,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 		return err
 	}
 	p.records.Decide()
+	p.hasGap = max(start, p.reader.gapEnd) > p.fork
 	if start > p.fork {
 		earlier := p.earlierRanges()
 		p.records.Deleted(start, func(offset int64, epoch int32) int64 { return earlierOffset(earlier, offset, epoch) })

@@ -30,6 +30,8 @@ type reader struct {
 	position int64 // the next offset to read
 	// deletedBelow is the log start offset, if retention overtook the reader.
 	deletedBelow int64
+	// gapEnd is the offset after the last one that had no record.
+	gapEnd int64
 	// sequences are the next sequence numbers of our two producer ids.
 	sequences map[int64]int32
 	// epochs are the leader epochs of the batches that were read.
@@ -97,7 +99,7 @@ func (r *reader) readOnce(ctx context.Context) (highWatermark int64, err error) 
 		return 0, err
 	}
 	if got.From > r.position {
-		r.position, r.deletedBelow = got.From, got.From
+		r.position, r.deletedBelow, r.gapEnd = got.From, got.From, got.From
 	}
 	var count int64
 	defer func() { r.progress.Compared.Add(count) }()
@@ -108,20 +110,30 @@ func (r *reader) readOnce(ctx context.Context) (highWatermark int64, err error) 
 		if b.next <= r.position {
 			continue
 		}
+		next := r.position
 		for record, err := range b.records {
 			if err != nil {
 				return 0, fmt.Errorf("the live log cannot be read at offset %d: %w", r.position, err)
 			}
 			if record.Offset >= r.position {
 				r.observe(&b, record)
+				r.noteGap(next, record.Offset)
+				next = record.Offset + 1
 				count++
 			}
 		}
+		r.noteGap(next, b.next)
 		r.advance(b.ProducerID, b.LastSequence())
 		r.noteEpoch(&b)
 		r.position = b.next
 	}
 	return got.HighWatermark, nil
+}
+
+func (r *reader) noteGap(from, to int64) {
+	if from < to {
+		r.gapEnd = to
+	}
 }
 
 func (r *reader) noteEpoch(b *liveBatch) {

@@ -30,14 +30,6 @@ var suspects = []suspect{
 		why: "The name suggests a program's own log, as of Schema Registry, ksqlDB or Debezium. It would apply old commands or schemas after newer ones."},
 }
 
-// deleted are the records whose cause in the export says that they may have been deleted.
-var deleted = []suspect{
-	{isMarked: func(r *lostfile.Record) bool { return r.MayBeDeleted },
-		why: "They were probably deleted or aborted: no file shows their commit, or only a replica had them that has missed a tombstone or a transaction marker. Consumers would get them again."},
-	{isMarked: func(r *lostfile.Record) bool { return r.LostOrDeleted },
-		why: "A client may have deleted them, as with kafka-delete-records.sh or with a tombstone that has expired. Consumers would get them again. The export gives them the cause maybe-deleted."},
-}
-
 // isWanted reports whether the operator has asked for a topic's records, whatever its name suggests.
 func (r *Restore) isWanted(topic string) bool {
 	return r.ToTopic != "" || slices.Contains(r.Send, topic)
@@ -50,10 +42,8 @@ func (r *Restore) holdSuspects() error {
 		if p.log == nil || slices.Contains(r.Send, t.Name) {
 			continue
 		}
-		for _, s := range deleted {
-			if err := p.hold(s); err != nil {
-				return err
-			}
+		if err := p.holdDeleted(); err != nil {
+			return err
 		}
 		if r.isWanted(t.Name) {
 			continue
@@ -70,9 +60,6 @@ func (r *Restore) holdSuspects() error {
 }
 
 func (p *Partition) hold(s suspect) error {
-	if s.isMarked != nil && !p.Lost.MayHaveDeleted { // this saves reading all records
-		return nil
-	}
 	var list []record
 	for lost, err := range p.Lost.Records() {
 		if err != nil {
