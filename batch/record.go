@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 
@@ -54,23 +55,27 @@ const MaxHeaders = 1 << 20
 // d may be nil, then a compressed batch allocates a Decompressor of its own. Only headers
 // cost allocations: their keys, and the slice for the first record with many.
 func (v View) Records(d *Decompressor) iter.Seq2[Record, error] {
-	return func(yield func(Record, error) bool) { v.eachRecord(d, yield) }
+	return func(yield func(Record, error) bool) {
+		var r Record
+		if err := v.Each(d, &r, func() bool { return yield(r, nil) }); err != nil {
+			yield(Record{}, err)
+		}
+	}
 }
 
-func (v *View) eachRecord(d *Decompressor, yield func(Record, error) bool) {
+// Each is Records without a copy of each record. It decodes them into r, and calls use after each until that returns false.
+func (v *View) Each(d *Decompressor, r *Record, use func() bool) error {
 	if v.RecordCount < 0 {
-		yield(Record{}, &Error{Pos: 57, Field: "recordCount", Want: "at least 0", Got: itoa(v.RecordCount), Err: ErrRecord})
-		return
+		return &Error{Pos: 57, Field: "recordCount", Want: "at least 0", Got: itoa(v.RecordCount), Err: ErrRecord}
 	}
 	blob := v.Payload()
 	codec := v.Attributes.Codec()
 	if v.RecordCount == 0 && len(blob) == 0 {
-		return // emptied by the cleaner
+		return nil // emptied by the cleaner
 	}
 	var codecErr error
 	if codec > Zstd {
-		yield(Record{}, &Error{Pos: 21, Field: "attributes", Want: "a codec of 0 to 4", Got: itoa(codec), Err: ErrCodec})
-		return
+		return &Error{Pos: 21, Field: "attributes", Want: "a codec of 0 to 4", Got: itoa(codec), Err: ErrCodec}
 	}
 	if codec != None {
 		if d == nil {
@@ -82,44 +87,39 @@ func (v *View) eachRecord(d *Decompressor, yield func(Record, error) bool) {
 			}
 		}
 	}
-	v.eachRecordIn(blob, codecErr, yield)
+	return v.eachIn(blob, codecErr, r, use)
 }
 
 // RecordsIn is Records for a caller that has already decompressed the payload without an error.
 func (v View) RecordsIn(decompressed []byte) iter.Seq2[Record, error] {
-	return func(yield func(Record, error) bool) { v.eachRecordIn(decompressed, nil, yield) }
+	return func(yield func(Record, error) bool) {
+		var r Record
+		if err := v.eachIn(decompressed, nil, &r, func() bool { return yield(r, nil) }); err != nil {
+			yield(Record{}, err)
+		}
+	}
 }
 
-// eachRecordIn decodes the decompressed payload. codecErr is the reason why that ends early, if it does.
-func (v *View) eachRecordIn(blob []byte, codecErr error, yield func(Record, error) bool) {
+// eachIn decodes the decompressed payload. codecErr is the reason why that ends early, if it does.
+func (v *View) eachIn(blob []byte, codecErr error, r *Record, use func() bool) (err error) {
 	it := recordReader{h: v.Header, blob: blob}
-	var rec Record
 	for i := range v.RecordCount {
 		if codecErr != nil && it.pos == len(blob) {
 			break
 		}
-		var err error
-		if !it.quick(&rec) {
-			rec, err = it.next(i)
-		}
-		if err != nil {
-			if codecErr != nil {
-				err = codecErr // the record is cut by the damage: name the cause
+		if !it.quick(r) {
+			if *r, err = it.next(i); err != nil {
+				return cmp.Or(codecErr, err) // if the damage has cut the record, that is the cause
 			}
-			yield(Record{}, err)
-			return
 		}
-		if !yield(rec, nil) {
-			return
+		if !use() {
+			return nil
 		}
 	}
-	if codecErr != nil {
-		yield(Record{}, codecErr)
-		return
+	if n := len(blob) - it.pos; n != 0 && codecErr == nil {
+		return it.fault(int64(it.pos), "recordCount", itoa(v.RecordCount)+" records", itoa(n)+" bytes more", ErrRecord)
 	}
-	if n := len(blob) - it.pos; n != 0 {
-		yield(Record{}, it.fault(int64(it.pos), "recordCount", itoa(v.RecordCount)+" records", itoa(n)+" bytes more", ErrRecord))
-	}
+	return codecErr
 }
 
 // recordReader decodes records one after the other.
@@ -164,7 +164,8 @@ func (it *recordReader) next(i int32) (Record, error) {
 	r := wire.Make(left.Bytes(length))
 	r.Int8() // attributes, unused
 	timestampDelta := r.Varlong()
-	rec := it.record(start, body+length, timestampDelta, r.Varint())
+	var rec Record
+	it.place(&rec, start, body+length, timestampDelta, r.Varint())
 	rec.Key = nullable(&r, r.Varint())
 	rec.Value = nullable(&r, r.Varint())
 	at := r.Pos()

@@ -1,23 +1,20 @@
 package batch
 
-// record fills in what does not come from the bytes of a record alone. start and end are
+// place fills in what does not come from the bytes of a record alone. start and end are
 // its positions in the blob.
-func (it *recordReader) record(start, end, timestampDelta int64, offsetDelta int32) Record {
-	rec := Record{
-		Offset:      it.h.BaseOffset + int64(offsetDelta),
-		OffsetDelta: offsetDelta,
-		Timestamp:   it.h.BaseTimestamp + timestampDelta,
-		Sequence:    -1,
-		Pos:         start,
-		Len:         end - start,
-	}
+func (it *recordReader) place(rec *Record, start, end, timestampDelta int64, offsetDelta int32) {
+	rec.Offset = it.h.BaseOffset + int64(offsetDelta)
+	rec.OffsetDelta = offsetDelta
+	rec.Timestamp = it.h.BaseTimestamp + timestampDelta
+	rec.Sequence = -1
+	rec.Pos = start
+	rec.Len = end - start
 	if it.h.Attributes.TimestampType() == LogAppendTime {
 		rec.Timestamp = it.h.MaxTimestamp
 	}
 	if it.h.BaseSequence >= 0 {
 		rec.Sequence = IncrementSequence(it.h.BaseSequence, offsetDelta)
 	}
-	return rec
 }
 
 // quick decodes the next record if it is sound and has no headers, as nearly all are, at
@@ -38,8 +35,8 @@ func (it *recordReader) quick(rec *Record) bool {
 	if i < 0 || i != end-1 || b[i] != 0 {
 		return false
 	}
-	*rec = it.record(int64(it.pos), int64(it.pos+end), timestampDelta, offsetDelta)
-	rec.Key, rec.Value = key, value
+	it.place(rec, int64(it.pos), int64(it.pos+end), timestampDelta, offsetDelta)
+	rec.Key, rec.Value, rec.Headers = key, value, nil
 	it.pos += end
 	return true
 }

@@ -3,8 +3,6 @@ package diff
 import (
 	"encoding/binary"
 
-	"github.com/zeebo/xxh3"
-
 	"kafsck/internal/budget"
 	"kafsck/internal/spill"
 )
@@ -33,9 +31,9 @@ type candidate struct {
 // latestKeys finds the candidates that no later record with the same key supersedes. It is given
 // the records in offset order. When the candidates outgrow their table, they and all further records
 // are split by key into buckets, which spill to disk, and each bucket is then resolved on its own.
-// The logs are read once however many keys they have.
+// The logs are read once however many keys they have. A key is 64 bits of its hash, as in a bundle.
 type latestKeys struct {
-	pending map[xxh3.Uint128]candidate
+	pending map[uint64]candidate
 	limit   int
 	store   *spill.Store
 	buckets []bucket // nil until the table is full
@@ -58,14 +56,14 @@ const (
 )
 
 func newLatestKeys() *latestKeys {
-	return &latestKeys{pending: map[xxh3.Uint128]candidate{}, limit: budget.PerJob(budget.Threshold(maxKeys, 64)), store: &spill.Store{Memory: budget.PerJob(budget.Threshold(bucketBytes, 1024))}}
+	return &latestKeys{pending: map[uint64]candidate{}, limit: budget.PerJob(budget.Threshold(maxKeys, 64)), store: &spill.Store{Memory: budget.PerJob(budget.Threshold(bucketBytes, 1024))}}
 }
 
 // waiting reports whether further records can change the result.
 func (k *latestKeys) waiting() bool { return len(k.pending) > 0 || k.buckets != nil }
 
 // supersede drops the pending candidate for a key, because this record is newer.
-func (k *latestKeys) supersede(key xxh3.Uint128, offset int64) {
+func (k *latestKeys) supersede(key uint64, offset int64) {
 	if k.buckets != nil {
 		k.write(key, candidate{offset: offset}, 0)
 	} else if c, ok := k.pending[key]; ok && c.offset < offset {
@@ -74,7 +72,7 @@ func (k *latestKeys) supersede(key xxh3.Uint128, offset int64) {
 }
 
 // add stores a candidate. Like any other record, it supersedes an earlier candidate with the same key.
-func (k *latestKeys) add(key xxh3.Uint128, c candidate) {
+func (k *latestKeys) add(key uint64, c candidate) {
 	if k.buckets != nil {
 		k.write(key, c, flagCandidate)
 		return
@@ -88,12 +86,12 @@ func (k *latestKeys) add(key xxh3.Uint128, c candidate) {
 	}
 }
 
-func (k *latestKeys) write(key xxh3.Uint128, c candidate, flags byte) {
-	b := &k.buckets[key.Lo>>k.shift%(1<<bucketBits)]
+func (k *latestKeys) write(key uint64, c candidate, flags byte) {
+	b := &k.buckets[key>>k.shift%(1<<bucketBits)]
 	if flags |= c.side; c.inFork {
 		flags |= flagInFork
 	}
-	p := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b.open, key.Hi), key.Lo)
+	p := binary.LittleEndian.AppendUint64(b.open, key)
 	p = append(binary.AppendVarint(p, c.offset-b.offset), flags)
 	if flags&flagCandidate != 0 {
 		p = binary.AppendVarint(p, int64(c.epoch))
@@ -112,10 +110,10 @@ func (k *latestKeys) write(key xxh3.Uint128, c candidate, flags byte) {
 // replay processes one page of a bucket. It needs the offset that the call for the previous page returned.
 func (k *latestKeys) replay(p []byte, offset int64) int64 {
 	for len(p) > 0 {
-		key := xxh3.Uint128{Hi: binary.LittleEndian.Uint64(p), Lo: binary.LittleEndian.Uint64(p[8:])}
-		distance, n := binary.Varint(p[16:])
-		flags := p[16+n]
-		offset, p = offset+distance, p[17+n:]
+		key := binary.LittleEndian.Uint64(p)
+		distance, n := binary.Varint(p[8:])
+		flags := p[8+n]
+		offset, p = offset+distance, p[9+n:]
 		if flags&flagCandidate == 0 {
 			k.supersede(key, offset)
 			continue
@@ -136,7 +134,7 @@ func (k *latestKeys) appendLatest(out []candidate) ([]candidate, error) {
 		out = append(out, c)
 	}
 	var buf []byte
-	table := map[xxh3.Uint128]candidate{}
+	table := map[uint64]candidate{}
 	for _, b := range k.buckets {
 		clear(table)
 		part := latestKeys{pending: table, limit: k.limit, store: k.store, shift: k.shift + bucketBits}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"math"
 
-	"github.com/zeebo/xxh3"
-
 	"kafsck/batch"
 	"kafsck/internal/budget"
 	"kafsck/replica/block"
@@ -79,8 +77,8 @@ func KeyEffects(log Content, holders []Witness) (map[Position]KeyEffect, error) 
 }
 
 // lostKeys returns the keys of the committed lost records, and the lowest lost offset.
-func lostKeys(holders []Witness) (keys map[xxh3.Uint128]*lostKey, lowest int64, err error) {
-	keys = map[xxh3.Uint128]*lostKey{}
+func lostKeys(holders []Witness) (keys map[uint64]*lostKey, lowest int64, err error) {
+	keys = map[uint64]*lostKey{}
 	lowest = math.MaxInt64
 	all := outcomesOf(holders)
 	for i, h := range holders {
@@ -94,8 +92,8 @@ func lostKeys(holders []Witness) (keys map[xxh3.Uint128]*lostKey, lowest int64, 
 				continue
 			}
 			lowest = min(lowest, e.offset)
-			if at := (Position{e.Epoch, e.offset}); keys[e.key] == nil || keys[e.key].lost.Before(at) {
-				keys[e.key] = &lostKey{lost: at, isTombstone: e.null}
+			if at := (Position{e.Epoch, e.offset}); keys[e.key.Lo] == nil || keys[e.key.Lo].lost.Before(at) {
+				keys[e.key.Lo] = &lostKey{lost: at, isTombstone: e.null}
 			}
 		}
 	}
@@ -105,60 +103,61 @@ func lostKeys(holders []Witness) (keys map[xxh3.Uint128]*lostKey, lowest int64, 
 // keySearch finds the last committed record of some keys in a log.
 type keySearch struct {
 	log       Content
-	keys      map[xxh3.Uint128]*lostKey
+	keys      map[uint64]*lostKey
 	unsettled int
+	start     int64      // of the log
+	found     []*lostKey // the keys that had no record before the part that is being read
 	outcomes  outcomes
+	block     block.Block
+	record    batch.Record
 	d         *batch.Decompressor
 }
 
 // run reads from an offset on, and then ever larger parts before it, so that it stops early if the keys are written often.
 func (s *keySearch) run(from int64) error {
 	start, to := s.log.Bounds()
+	s.start = start
+	note := s.note
 	for size := int64(nearOffsets); s.unsettled > 0 && to > start; size = min(2*size, math.MaxInt64/4) {
 		from = max(min(from, to-1), start)
-		var found []*lostKey
-		var current block.Block // kept here to avoid an allocation for each
+		s.found = s.found[:0]
 		for b, err := range s.log.Blocks(from, to) {
-			if current = b; err == nil && (b.Whole() || b.Summary) && !b.Control() {
-				found, err = s.read(&current, found)
+			hasRecords := (b.Whole() || b.Summary) && !b.Control()
+			if s.block = b; err == nil && hasRecords {
+				err = readOr(eachRecord(s.log, &s.block, s.d, &s.record, note), nil)
 			}
 			if err != nil {
 				return err
 			}
 		}
-		for _, k := range found {
+		for _, k := range s.found {
 			k.isSettled = true
 		}
-		s.unsettled -= len(found)
+		s.unsettled -= len(s.found)
 		from, to = from-size, from
 	}
 	return s.outcomes.err
 }
 
-// read adds the keys of a batch that had no record so far to a list.
-func (s *keySearch) read(b *block.Block, found []*lostKey) ([]*lostKey, error) {
-	start, _ := s.log.Bounds()
-	for r, err := range s.log.Records(b, s.d) {
-		if err != nil {
-			return found, readOr(err, nil)
-		}
-		k := s.keys[hashField(r.Key)]
-		if k == nil || k.isSettled || r.Offset < start {
-			continue
-		}
-		if outcome := s.outcomes.of(b); outcome == counterpart.Aborted || outcome == counterpart.Open {
-			continue
-		}
-		if !k.isKept {
-			found = append(found, k)
-		}
-		k.isKept, k.isKeptDeleted, k.kept = true, r.Value == nil, Position{b.Epoch, r.Offset}
+// note takes in the current record.
+func (s *keySearch) note() bool {
+	b, r := &s.block, &s.record
+	k := s.keys[hashField(r.Key).Lo]
+	if k == nil || k.isSettled || r.Offset < s.start {
+		return true
 	}
-	return found, nil
+	if outcome := s.outcomes.of(b); outcome == counterpart.Aborted || outcome == counterpart.Open {
+		return true
+	}
+	if !k.isKept {
+		s.found = append(s.found, k)
+	}
+	k.isKept, k.isKeptDeleted, k.kept = true, r.Value == nil, Position{b.Epoch, r.Offset}
+	return true
 }
 
 // dateRetries gives each kept record that is a retry the position of its original.
-func dateRetries(log Content, holders []Witness, keys map[xxh3.Uint128]*lostKey) error {
+func dateRetries(log Content, holders []Witness, keys map[uint64]*lostKey) error {
 	byOffset := map[int64]*lostKey{}
 	for _, k := range keys {
 		if k.isKept {

@@ -46,14 +46,9 @@ func (e *entry) sameRecord(o *entry) bool {
 	if e.control != o.control || e.opaque != o.opaque {
 		return false
 	}
-	a, b := e.identity(), o.identity()
-	if e.Magic != o.Magic {
-		a.Body.headers = b.Body.headers
-		if min(e.Magic, o.Magic) == 0 {
-			a.Timestamp = b.Timestamp
-		}
-	}
-	return a.Content() == b.Content()
+	hasSameHeaders := e.headers == o.headers || e.Magic != o.Magic
+	hasSameTime := e.timestamp == o.timestamp || (e.Magic != o.Magic && min(e.Magic, o.Magic) == 0)
+	return e.content == o.content && hasSameHeaders && hasSameTime
 }
 
 // body is the hashes of a record's key and value, and of its headers.
@@ -100,16 +95,26 @@ var errUndecodable = errors.New("records cannot be decoded")
 // are not valid records.
 func appendEntries(out []entry, c Content, b *block.Block, d *batch.Decompressor) ([]entry, error) {
 	control := b.Control()
-	for r, err := range c.Records(b, d) {
-		if err != nil {
-			return nil, readOr(err, errUndecodable)
-		}
+	var r batch.Record
+	err := eachRecord(c, b, d, &r, func() bool {
 		out = append(out, entry{})
 		e := lists.LastOrNil(out)
 		e.offset, e.control, e.Block = r.Offset, control, b
 		e.fill(&r)
+		return true
+	})
+	if err != nil {
+		return nil, readOr(err, errUndecodable)
 	}
 	return out, nil
+}
+
+// eachRecord is Content.Records in the form of [replica.Log.EachRecord], which is faster.
+func eachRecord(c Content, b *block.Block, d *batch.Decompressor, r *batch.Record, use func() bool) error {
+	if l := logOf(Exact(c)); l != nil {
+		return l.EachRecord(b, d, r, use)
+	}
+	return replica.EachOf(c.Records(b, d), r, use)
 }
 
 // readOr returns err if it is a failed read, and other for any other error.

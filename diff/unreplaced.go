@@ -28,7 +28,7 @@ func Unreplaced(holder Content, offsets []replica.Span, witnesses []Witness) (re
 			return nil, err
 		}
 		if e.hasKey && !e.control {
-			keys.add(e.key, candidate{offset: e.offset})
+			keys.add(e.key.Lo, candidate{offset: e.offset})
 		}
 	}
 	all := outcomesOf(witnesses)
@@ -38,7 +38,7 @@ func Unreplaced(holder Content, offsets []replica.Span, witnesses []Witness) (re
 				return nil, err
 			}
 			if e.hasKey && !e.control && isCommitted(e, &all[i], all) {
-				keys.supersede(e.key, e.offset)
+				keys.supersede(e.key.Lo, e.offset)
 			}
 			if !keys.waiting() {
 				break

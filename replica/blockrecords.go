@@ -151,19 +151,43 @@ var batchBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 func (l *Log) batchRecords(b *block.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
-		buf := batchBuffers.Get().(*[]byte)
-		defer batchBuffers.Put(buf)
-		v, raw, err := l.Batch(b, *buf)
-		if cap(raw) <= segment.DefaultBufferSize {
-			*buf = raw
-		}
-		if err != nil {
+		var r batch.Record
+		if err := l.eachInBatch(b, d, &r, func() bool { return yield(r, nil) }); err != nil {
 			yield(batch.Record{}, err)
-			return
 		}
-		v.BaseOffset = b.Base // use the corrected base offset if the header's is wrong
-		v.Records(d)(yield)
 	}
+}
+
+func (l *Log) eachInBatch(b *block.Block, d *batch.Decompressor, r *batch.Record, use func() bool) error {
+	buf := batchBuffers.Get().(*[]byte)
+	defer batchBuffers.Put(buf)
+	v, raw, err := l.Batch(b, *buf)
+	if cap(raw) <= segment.DefaultBufferSize {
+		*buf = raw
+	}
+	if err != nil {
+		return err
+	}
+	v.BaseOffset = b.Base // use the corrected base offset if the header's is wrong
+	return v.Each(d, r, use)
+}
+
+// EachRecord is RecordsOf without a copy of each record, as batch.View.Each.
+func (l *Log) EachRecord(b *block.Block, d *batch.Decompressor, r *batch.Record, use func() bool) error {
+	if l.collected == nil && !l.hashRecords && !b.Legacy {
+		return l.eachInBatch(b, d, r, use)
+	}
+	return EachOf(l.RecordsOf(b, d), r, use)
+}
+
+// EachOf is EachRecord for any sequence of records.
+func EachOf(records iter.Seq2[batch.Record, error], r *batch.Record, use func() bool) error {
+	for next, err := range records {
+		if *r = next; err != nil || !use() {
+			return err
+		}
+	}
+	return nil
 }
 
 // messages yields the records of a message of format 0 or 1. A compressed message may end in the middle of its

@@ -46,7 +46,7 @@ func (t *Losses) Print(w io.Writer) error {
 	s := t.verdict().sheet(page.LongestText, 0)
 	t.chart.placeIn(s)
 	if t.printer.verdict.Gone.Keys.Any() && t.Paths.Again != nil {
-		command := t.Paths.Again("export", "--lost", "--quiet", "--where", query.KeyEffect+" != nil", "--value-format", "text")
+		command := t.Paths.Again("export", "--lost", "--quiet", "--where", query.KeyEffect+" != nil", "--format", "csv")
 		s.bottom = slices.Insert(s.bottom, 0, "To see those keys: "+command)
 	}
 	return page.Write(w, append(page.MixedHeadline(t.Paths), s.lines()...))
