@@ -53,14 +53,16 @@ func TestChangesAddUpToWhatTheClientsMiss(t *testing.T) {
 	rows := typedLines[changeRow](t, out, "change")
 	for _, row := range rows {
 		var dropped, inRanges int
+		hasElection := false
 		for _, c := range row.Changes {
+			hasElection = hasElection || c.Kind == "unclean-election"
 			if c.Kind != "truncated" && c.Kind != "replaced" {
 				continue
 			}
 			dropped += c.Records
 			inRanges += len(slices.DeleteFunc(slices.Clone(missing[row.Partition]), func(offset int64) bool { return offset < c.From || offset >= c.To }))
 		}
-		if want := len(missing[row.Partition]); dropped != want || inRanges != want || row.Ordinary != (want == 0) {
+		if want := len(missing[row.Partition]); dropped != want || inRanges != want || row.Ordinary != (want == 0 && !hasElection) {
 			t.Errorf("%d records are missing, of which %d are in the ranges of %+v", want, inRanges, row)
 		}
 	}

@@ -18,12 +18,12 @@ import (
 // values that only the other one has.
 func cleanedPair(t *testing.T) (logs [2]diff.LogContent, lost [2][]int64) {
 	random := rand.New(rand.NewPCG(1, 2))
-	keys, latest := make([]int, 150_000), map[int]int{}
+	keys, latest := make([]int, 300_000), map[int]int{}
 	for offset := range keys {
 		keys[offset] = random.IntN(len(keys) / 3)
 		latest[keys[offset]] = offset
 	}
-	for side, cleanedTo := range []int{20_000, 120_000} {
+	for side, cleanedTo := range []int{40_000, 240_000} {
 		var batches [][]byte
 		for base := 0; base < len(keys); base += 50 {
 			b := logtest.Batch{BaseOffset: int64(base), LastDelta: 49}

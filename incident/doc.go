@@ -24,6 +24,7 @@
 //	needs        what a finding needs before its broker may start
 //	txns         hanging transactions and missing markers
 //	missed       replicas that never got a tombstone or a marker
+//	cleaning     whether the cleaner explains a missing record, and what fills a hole of a compacted log
 //	loss         the records that the leader lacks
 //	change       what has happened between two copies of a broker
 //	commitment   whether records were committed

@@ -93,6 +93,11 @@ var clientsGroups = []group{
 		{"duplicate", "The new log has the same record at another offset."},
 		{"unknown", "The new log is in a bundle without records, so the two could not be compared."},
 	}},
+	{"what consumers get for a key whose latest record is lost", "diff.KeyEffect", []entry{
+		{"older-value", "They get an earlier value of the key."},
+		{"no-value", "They get no value for the key."},
+		{"deleted-key", "The lost record is a tombstone, so they get the value that it had deleted."},
+	}},
 	{"how much of a loss an export has", "receipt.Saved", []entry{
 		{"all", "The export has every record that could be read from a copy."},
 		{"part", "A flag, a limit or a bundle without records left out some records that a copy has."},

@@ -23,8 +23,8 @@ var longEntries = strings.Fields("finding.Code diff.Kind model.Cause broker.Reas
 
 // notCodes are the families of string constants that need no explanation.
 var notCodes = slices.Concat(
-	// A verb and the values of flags, which --help describes.
-	strings.Fields("request.Verdict model.Answer dump.Kind dumptext.ValueFormat exportrun.Format page.Level statement.On statement.Flag restorer.Program"),
+	// A verb, the values of flags and a field of --where, which --help describes.
+	strings.Fields("request.Verdict model.Answer dump.Kind dumptext.ValueFormat exportrun.Format page.Level statement.On statement.Flag restorer.Program query.Key"),
 	// Kafka's own words, and the names of files and of JSON lines.
 	strings.Fields("model.Delete model.Compact serverprops.Broker serverprops.Controller indexrows.Kind dumprecord.Metadata carve.Carved zookeeper.Current zookeeper.Accepted incidentdir.Checksums"),
 	strings.Fields("plan.High plan.Recovery plan.Log plan.Cleaner plan.Plan receipt.Header receipt.Exported receipt.Removed receipt.Confirmation receipt.Pipeline receipt.Committed"),

@@ -28,13 +28,14 @@ const (
 	fixed        = "fixed"
 	fixedSeeds   = "1-100"
 	fixedRepeats = "repeats-1-12"
+	fixedKeys    = "keys-1-10"
 	fixedScripts = "testdata/[akmp]*/*.txt"
 )
 
 var (
-	seedRange  = regexp.MustCompile(`^(asking-|repeats-)?(\d+)(?:-(\d+))?$`)
+	seedRange  = regexp.MustCompile(`^(asking-|repeats-|keys-)?(\d+)(?:-(\d+))?$`)
 	familyPart = regexp.MustCompile(`^([a-z]+)(?:/(\d{1,6}))?$`)
-	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|checkpoint|each-checkpoint|export|epochs|loop|twice)$`)
+	shapeNames = regexp.MustCompile(`^(all|one|complete|no-metadata|bundles|quick|renamed|newest|without-[1-4]|regenerated|checkpoint|each-checkpoint|export|epochs|loop|twice|later|hole)$`)
 )
 
 func main() {
@@ -53,7 +54,7 @@ func main() {
 	hasBadFlag := o.jobs < 1 || !shapeNames.MatchString(o.shapes) || storesOthers
 	if flag.NArg() == 0 || hasBadFlag {
 		flag.PrintDefaults()
-		log.Fatal("usage: run.sh [FLAG...] fixed|many|FAMILY[/SAMPLE]|NAME|[asking-|repeats-]FIRST[-LAST]|SCRIPT...")
+		log.Fatal("usage: run.sh [FLAG...] fixed|many|FAMILY[/SAMPLE]|NAME|[asking-|repeats-|keys-]FIRST[-LAST]|SCRIPT...")
 	}
 	if err := run(flag.Args(), o); err != nil {
 		log.Fatal(err)
@@ -125,7 +126,7 @@ func trialsOf(arg string, numbers uint64) ([]*trial, error) {
 		if err != nil {
 			return nil, err
 		}
-		return allTrials(append(scripts, fixedSeeds, fixedRepeats), numbers)
+		return allTrials(append(scripts, fixedSeeds, fixedRepeats, fixedKeys), numbers)
 	case arg == many:
 		return allTrials([]string{manySeeds, manyPairs, manyRepeats}, numbers)
 	case part != nil && slices.Contains(familyNames(), part[1]):
@@ -157,6 +158,8 @@ func seedTrials(bounds []string) ([]*trial, error) {
 			t.script = withAskingOperator(draw(seed))
 		case "repeats-":
 			t.script = drawRepeats(seed)
+		case "keys-":
+			t.script = drawKeys(seed)
 		default:
 			t.script = draw(seed)
 		}

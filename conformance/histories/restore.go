@@ -130,7 +130,6 @@ func (o *operator) restorePartition(x export, lost receipt.ExportedPartition) (l
 	}
 	o.note("  sends %d of the %d exported records of %s", len(missing), len(r.records), lost.Partition)
 	if len(missing) > 0 {
-		o.noteExpiredTombstones(r.truth, missing)
 		if err := o.w.askKafka(request{Verb: "resend", Topic: topic, Records: missing}, new([]int64)); err != nil {
 			return line, err
 		}
@@ -139,23 +138,6 @@ func (o *operator) restorePartition(x export, lost receipt.ExportedPartition) (l
 		return line, err
 	}
 	return r.receiptLine(lost), nil
-}
-
-// noteExpiredTombstones stands for the restore's warning that a key which was deleted since the loss may come back. It warns
-// if a record is older than delete.retention.ms, which is so if the cleaner has removed a later tombstone.
-func (o *operator) noteExpiredTombstones(p *historytest.Partition, sent []resent) {
-	hasExpired := false
-	for _, s := range sent {
-		at := p.Find(s.Offset, s.Epoch)
-		lost := p.Records[at]
-		if lost.Compacted { // That warning does not excuse sending what a cleaner has removed.
-			return
-		}
-		hasExpired = hasExpired || slices.ContainsFunc(p.Records[at:], func(r historytest.Record) bool { return r.Key == lost.Key && r.Tombstone && r.Compacted })
-	}
-	if hasExpired && p.Compacted {
-		o.stated = append(o.stated, historytest.Statement{Effect: historytest.KeysReturn, Partition: p.Name})
-	}
 }
 
 // wasCutOff reports whether the marker of the transaction that begins at an offset may be among the lost records.

@@ -95,11 +95,11 @@ func chooseShapes(h *historytest.History, t *trial, wanted string) []historytest
 	if hasRepeats(t.script) {
 		last = []historytest.Shape{oneCheckpoint, lostExport, repairedEpochs, closedLoop}
 	}
-	if h.IsHealthy() {
-		last = append(last, copiedTwice)
-	}
+	twice := shapesOfTwoCopies(h)
+	last = append(last, twice...)
+	isOfTwoCopies := slices.Contains([]historytest.Shape{copiedTwice, copiedLater, laterHole}, historytest.Shape(wanted))
 	switch {
-	case wanted == string(copiedTwice) && !h.IsHealthy():
+	case isOfTwoCopies && !slices.Contains(twice, historytest.Shape(wanted)):
 		return nil
 	case wanted == "one" && isAsking(t.script): // Its loop judges the answers.
 		return []historytest.Shape{closedLoop}

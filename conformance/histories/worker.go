@@ -117,6 +117,10 @@ func (w *worker) checkShape(h *historytest.History, shape historytest.Shape) (hi
 		return checkRepairedEpochs(h)
 	case copiedTwice:
 		return w.checkCopiedTwice(h)
+	case copiedLater:
+		return w.checkCopiedLater(h)
+	case laterHole:
+		return w.checkLaterHole(h)
 	case closedLoop:
 		return w.checkLoop(h)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/model"
+	"kafsck/incident/scenario"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -72,14 +73,21 @@ func TestChangesBetweenTwoCopies(t *testing.T) {
 		{"Deleted records must not come back", twice(ten+"hw 10 ; logstart 7", ten+"hw 10"), "log-start-back 0..7!"},
 		{"Compaction is ordinary", twice("segment 0 ; "+sameKey+sameKey+sameKey+"segment 3 ; batch ; hw 4 ; cleaner 0", "segment 0 ; batch base=2 key=a ; segment 3 ; batch ; hw 4 ; cleaner 3"),
 			"cleaned 0..2 records=2"},
+		{"Its count includes the last batch that differs",
+			twice("segment 0 ; batch records=4 key=a ; segment 4 ; batch ; hw 5 ; cleaner 0", "segment 0 ; batch base=0 records=1 deltas=3 key=a ts=1700000000003 ; segment 4 ; batch ; hw 5 ; cleaner 4"),
+			"cleaned 0..4 records=3"},
+		{"Markers are no records", twice(five+"hw 5", five+"batch records=2 pid=7 seq=0 txn ; marker commit pid=7 pepoch=0 ; hw 8"), "appended 5..8 records=2"},
+		{"A repair is a change", twice(ten+"damage batch=0 field=payload flip=3 ; hw 10", ten+"hw 10"), "repaired 0..0"},
+		{"So is one that fills a gap", twice(five+"segment 10 ; batch base=10 ; hw 11", ten+"segment 10 ; batch ; hw 11"), "repaired 5..10 records=5"},
+		{"New damage is not ordinary", twice(ten+"epochs 0:0 ; hw 10", ten+"file leader-epoch-checkpoint text=junk ; hw 10"), "damaged 0..0!"},
 		{"A deleted key before the first batch of a log that was fetched again is no loss",
 			twice("segment 0 ; batch key=a epoch=0 ; batch key=b ; segment 2 ; batch key=c ; hw 3 ; cleaner 2",
-				"segment 0 ; batch base=1 key=b epoch=0 ; segment 2 ; batch key=c ; epochs 0:1 ; hw 3 ; cleaner 2"),
-			"cleaned 0..1 records=1"},
+				"segment 0 ; batch base=1 key=b epoch=0 ; segment 2 ; batch key=c ; batch base=4 ; epochs 0:1 ; hw 5 ; cleaner 2"),
+			"appended 3..5 records=1; cleaned 0..1 records=1"},
 		{"Nor is one before the first remaining batch of a later epoch",
 			twice("segment 0 ; batch key=z epoch=0 ; batch key=a epoch=1 ; batch key=b ; segment 3 ; batch key=c ; hw 4 ; cleaner 3",
-				"segment 0 ; batch key=z epoch=0 ; batch base=2 key=b epoch=1 ; segment 3 ; batch key=c ; epochs 0:0 1:2 ; hw 4 ; cleaner 3"),
-			"cleaned 1..2 records=1"},
+				"segment 0 ; batch key=z epoch=0 ; batch base=2 key=b epoch=1 ; segment 3 ; batch key=c ; batch base=5 ; epochs 0:0 1:2 ; hw 6 ; cleaner 3"),
+			"appended 4..6 records=1; cleaned 1..2 records=1"},
 		{"A directory is gone if the checkpoint still has its line", disk("before", 1, topic+ten+"hw 10") +
 			disk("after", 1, fmt.Sprintf("broker 1 dir=after/broker-1 ; file replication-offset-checkpoint hex=%x", "0\n2\nt 0 10\nu 0 1\n")), "gone 0..10 records=10!"},
 		{"Otherwise Kafka has removed it", disk("before", 1, topic+ten+"hw 10") + disk("after", 1, ""), "deleted-or-reassigned 0..10 records=10"},
@@ -103,4 +111,17 @@ func TestChangesBetweenTwoCopies(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestUncleanElectionBetweenTwoCopies(t *testing.T) {
+	const (
+		elected = "change isr=1\nleader 2 isr=2\n"
+		before  = "before ; replica 2 e0:0..5 ; hw 5 ; clean ; metadata\n"
+		after   = "after ; replica 2 e0:0..5 e1:5..7 ; hw 7 ; clean ; metadata\n"
+	)
+	scenario.Rules[bool]{
+		{"It is not ordinary, although the copies show no loss", "create 1,2\n" + before + elected + after, false},
+		{"A clean one is", "create 1,2\n" + before + "leader 2\n" + after, true},
+		{"So is one that the earlier copy's metadata reach", "create 1,2\n" + elected + before + after, true},
+	}.Check(t, incident.Options{CountDifferences: true}, func(p *model.Partition) bool { return p.Changed.IsOrdinary() })
 }

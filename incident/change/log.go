@@ -84,7 +84,9 @@ func (j *judge) addEpochs(before, after *model.Copy) {
 func (j *judge) addElections(after *model.Copy) {
 	var epochs []int32
 	for c := range lists.Pointers(j.p.Changes) {
-		if c.Unclean && j.isBetweenCopies(c, after) && !slices.Contains(j.p.Known.Elections, c.LeaderEpoch) {
+		hasOtherReplica := len(c.Replicas) > 1 // Kafka also marks the return of an only replica as unclean
+		isNew := c.Unclean && !slices.Contains(j.p.Known.Elections, c.LeaderEpoch)
+		if isNew && hasOtherReplica && j.isBetweenCopies(c, after) {
 			epochs = append(epochs, c.LeaderEpoch)
 		}
 	}
@@ -97,8 +99,7 @@ func (j *judge) addElections(after *model.Copy) {
 // records, so the broker's own metadata count too.
 func (j *judge) isBetweenCopies(elected *kraft.Change, after *model.Copy) bool {
 	reaches := func(c *model.Copy) bool {
-		own := c.Disk.Metadata
-		return c.Log.LatestEpoch() >= elected.LeaderEpoch || (own != nil && own.EndOffset > elected.Offset)
+		return c.Log.LatestEpoch() >= elected.LeaderEpoch || c.Disk.End().MetadataOffset > elected.Offset
 	}
 	return reaches(after) && !slices.ContainsFunc(j.p.Copies, func(c *model.Copy) bool { return c.IsEarlier && c.Readable() && reaches(c) })
 }

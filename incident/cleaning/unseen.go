@@ -1,8 +1,7 @@
 package cleaning
 
 import (
-	"math"
-	"slices"
+	"time"
 
 	"kafsck/diff"
 	"kafsck/format/bundle"
@@ -69,11 +68,20 @@ func (x Pair) lastPlaceOfTombstone() (offset int64, err error) {
 		return end, err
 	}
 	// A copy of a running broker can lack a segment that the cleaner was merging, and a follower can have fetched a gap.
-	mayLackTombstone := x.holders().SeemsHot(x.Holder) || missed.MayHaveFetchedGap(x.holders(), x.Holder)
-	if !mayLackTombstone {
-		return -1, nil
+	own := x.Holder.Log
+	mayHaveFetchedGap := missed.MayHaveFetchedGap(x.holders(), x.Holder)
+	offset = -1
+	for _, a := range lists.Filter(own.Anomalies.Kept, replica.IsGap) {
+		if mayHaveFetchedGap || (x.mayHaveRun() && a.Kind == anomaly.SegmentGap) {
+			offset = max(offset, min(a.From, x.cleanedBelow()))
+		}
 	}
-	return min(x.Holder.Log.GapsBelow(), x.cleanedBelow()) - 1, nil
+	return offset, nil
+}
+
+// mayHaveRun reports whether the holder may have been copied from a running broker.
+func (x Pair) mayHaveRun() bool {
+	return x.Holder.State == replica.Live && !x.Holder.Log.Partition.LogDir.CleanShutdown
 }
 
 // hasCleanedGapFrom reports whether the log lacks an offset from one on that some cleaner may have passed. A lost file leaves its
@@ -118,20 +126,14 @@ func (x Pair) cleanedBelow() (offset int64) {
 // mostTimeBetween returns how long the log may have lived on since the holder last had all committed records, in ms. It goes by the
 // brokers' clocks, because producers choose their timestamps.
 func (x Pair) mostTimeBetween() int64 {
-	copiedMs := x.Holder.Disk.Window.FromMs
-	if x.Holder.State == replica.Prestart { // its file stores the time that the segment had on the broker
-		copiedMs = max(lists.Last(x.Holder.Log.Segments).Log.ModTime.UnixMilli(), 0)
-	}
-	copiedMs = missed.InSyncUntilMs(x.Partition, x.Holder, copiedMs)
-	disk := x.Log.Disk
-	laterMs := []int64{disk.Window.ToMs}
+	copiedMs := x.Holder.Disk.End().EarliestMs
+	writtenMs := max(lists.Last(x.Holder.Log.Segments).Log.ModTime.UnixMilli(), 0)
 	switch {
-	case disk.Metadata != nil:
-		laterMs = append(laterMs, disk.Metadata.EndTimeMs)
-	case disk.Window.Times.Newest.IsZero():
-		return math.MaxInt64
-	default:
-		laterMs = append(laterMs, disk.Window.Times.Newest.UnixMilli())
+	case x.Holder.State == replica.Prestart: // its file stores the time that the segment had on the broker
+		copiedMs = writtenMs
+	case x.mayHaveRun() && writtenMs > copiedMs-time.Hour.Milliseconds(): // this log may have been copied first
+		copiedMs = min(copiedMs, writtenMs)
 	}
-	return slices.Max(laterMs) - copiedMs + model.ClockMargin.Milliseconds()
+	inSyncMs := missed.InSyncUntilMs(x.Partition, x.Holder, copiedMs) - model.ClockMargin.Milliseconds()
+	return max(x.Log.Disk.End().LatestMs, x.Log.Disk.Window.ToMs) - max(inSyncMs, 0)
 }

@@ -47,7 +47,9 @@ func forkedBelowStart(p *model.Partition, leader, holder *model.Copy) ([]replica
 	if p.Compacted() {
 		again = append(again, storedAsResent(holder, gone)...)
 	}
-	forked := spans.Clip(spans.Merge(diff.SpansOf(gone)), holder.Log.SharedEnd(witness.Log), start)
+	fork := holder.Log.SharedEnd(witness.Log)
+	gone = lists.Filter(gone, func(g diff.Gone) bool { return g.Reason == diff.Other || g.From >= fork })
+	forked := spans.Clip(spans.Merge(diff.SpansOf(gone)), 0, start)
 	return spans.Without(forked, spans.Merge(again)), err
 }
 

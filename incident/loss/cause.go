@@ -20,7 +20,11 @@ func causeOf(p *model.Partition, leader *model.Copy, g part, from int64, e int32
 	case diff.Latest:
 		return model.CauseRecordLoss, nil
 	}
-	if removed := removingElection(p, leader, from, e, g.copies); removed != nil {
+	removed := removingElection(p, leader, from, e, g.copies)
+	if g.Reason == diff.Other && from < leader.Log.LogStartOffset { // the leader's own epochs no longer show that fork
+		removed = electionAfter(p, leader, from, e, g.copies)
+	}
+	if removed != nil {
 		return electionCause(p, removed)
 	}
 	end := leader.Log.LogEndOffset
@@ -68,14 +72,19 @@ func excuseElections(p *model.Partition, leader *model.Copy, losses []model.Loss
 
 // removingElection returns the election since which the leading log has lacked the record that
 // was written at an offset in epoch e. It is nil if no election in the metadata explains that.
-func removingElection(p *model.Partition, leader *model.Copy, offset int64, e int32, holders []*model.Copy) (firstPossible *kraft.Change) {
-	if p.Stale || p.Metadata.Part == nil || e < 0 {
-		return nil
-	}
+func removingElection(p *model.Partition, leader *model.Copy, offset int64, e int32, holders []*model.Copy) *kraft.Change {
 	left := model.StartOrLogEnd(leader, e+1)
 	// The elected replica may have brought an unreplicated tail of an older epoch with it.
 	if own := leader.EpochAt(offset); offset < left && (own < 0 || own >= e) {
 		return nil // a hole in the leader's own part of epoch e
+	}
+	return electionAfter(p, leader, offset, e, holders)
+}
+
+// electionAfter is removingElection for a record that is not in the leader's history.
+func electionAfter(p *model.Partition, leader *model.Copy, offset int64, e int32, holders []*model.Copy) (firstPossible *kraft.Change) {
+	if p.Stale || p.Metadata.Part == nil || e < 0 {
+		return nil
 	}
 	// A replica that has compacted the record away counts as a holder, because it once had the record.
 	for _, c := range p.ReadableLive() {

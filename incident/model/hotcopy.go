@@ -66,6 +66,8 @@ type Disk struct {
 	Metadata *kraft.Log // the node's own copy of the metadata log, or nil
 	Newest   time.Time  // the latest plausible modification time of the node's files, or zero
 	Window   copywindow.Window
+	// End is a function because it has to read the metadata of an earlier copy.
+	End func() copywindow.End `cbor:"-" json:"-"`
 }
 
 // SettledBeforeMs returns a time before the first file of any running broker was copied. All copies should contain

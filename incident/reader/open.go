@@ -3,6 +3,7 @@ package reader
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"kafsck/incident/agreement"
@@ -10,6 +11,7 @@ import (
 	"kafsck/incident/ensemble"
 	"kafsck/incident/model"
 	"kafsck/incident/quorum"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/replica/copywindow"
 )
@@ -53,7 +55,7 @@ func Open(inc *model.Inputs) {
 		agreement.FindFormerIDs(cl)
 		findWindows(inc, cl)
 		for _, b := range cl.Earlier {
-			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}}
+			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}, End: sync.OnceValue(func() copywindow.End { return endOfEarlier(b) })}
 			cl.BrokerRefs[b] = cl.BrokerRefs[b.Later]
 		}
 		quorum.FindRefetching(inc, cl)
@@ -63,6 +65,15 @@ func Open(inc *model.Inputs) {
 	inc.Errors = append(inc.Errors, quorum.UnusedDefaults(inc)...)
 	inc.Notes = append(inc.Notes, quorum.UnusedTimings(inc)...)
 	indexServerLogs(inc)
+}
+
+func endOfEarlier(b *logdir.Broker) copywindow.End {
+	n := copywindow.Node{Broker: b}
+	if d, found := lists.Find(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }); found {
+		n.Metadata = quorum.ReadBrokers(d.Metadata)
+	}
+	n.Times = copywindow.JudgeFileTimes(n, time.Now())
+	return copywindow.EndOf(n)
 }
 
 // findWindows decides for each broker of a cluster whether it was copied while it ran.
@@ -79,6 +90,8 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 		w = withStatements(w, cl, b, inc.Options)
 		w.Timing = cl.Timing
 		cl.Disks[b].Window, cl.Disks[b].Newest = w, w.Times.Newest
+		end := copywindow.EndOf(nodes[i])
+		cl.Disks[b].End = func() copywindow.End { return end }
 		if w.Hot() {
 			inc.HotCopies = append(inc.HotCopies, model.HotCopy{Broker: cl.BrokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})
 		}

@@ -23,7 +23,8 @@ type builder struct {
 	controller
 
 	disks   []string
-	broker  string   // the broker of the last "replica"
+	moment  string   // the folder of the next replicas, or ""
+	broker  string   // the broker of the last "replica", as logtest takes it
 	epochs  []string // the leader-epoch-checkpoint of that replica
 	written map[record]int64
 
@@ -53,8 +54,13 @@ func build(t *testing.T, scenario string, opt *incident.Options) *builder {
 
 func (b *builder) fact(word string, args []string) {
 	switch word {
+	case "before", "after":
+		b.moment = word
 	case "replica":
 		b.broker, b.epochs = args[0], nil
+		if b.moment != "" {
+			b.broker += fmt.Sprintf(" dir=%s/broker-%s", b.moment, args[0])
+		}
 		b.add("broker %s ; topic t-0 id=%s", b.broker, base64.RawURLEncoding.EncodeToString(b.topicID))
 		if records, _ := b.records(args[1:]); len(records) > 0 {
 			b.add("segment %d", records[0].offset)

@@ -28,6 +28,7 @@
 //	replica N [RECORDS …]                  The broker's directory of t-0, with a matching leader-epoch-checkpoint.
 //	records RECORDS … [OPTION …]           More records, with the options of logtest's "batch". With "resent", they
 //	                                       have the bytes of epoch 0's records at those offsets.
+//	before, after                          The replicas that follow are in a copy from that moment.
 //	metadata                               The broker has its own copy of the metadata log, which ends now.
 //	commits                                The broker has the groups' commits so far, instead of a node of their own.
 //

@@ -35,7 +35,7 @@ func FuzzJSONL(f *testing.F) {
 			Headers:    []batch.RecordHeader{{Key: string(headerKey), Value: headerValue}, {Key: string(headerKey), Value: []byte{}}, {Key: name}},
 			ProducerID: ms, ProducerEpoch: int16(epoch), Sequence: epoch, Transactional: on(3), State: visibility.Aborted, Control: on(4), Coordinator: -1}
 		if on(5) {
-			r.Lost = &Lost{"yes", "all", "unknown", Mark{Duplicate, max(offset, 0), "content"}}
+			r.Lost = &Lost{"yes", "all", "unknown", Mark{Duplicate, max(offset, 0), "content"}, ""}
 		}
 		if on(6) {
 			r.Misread, r.WrittenOffset, r.WrittenEpoch = true, ms, -1

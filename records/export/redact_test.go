@@ -102,7 +102,7 @@ func TestRedactedParquet(t *testing.T) {
 		write(r)
 	}
 	odd := abcRecord()
-	odd.Lost = &Lost{"yes", "all", "unknown", Mark{Duplicate, 4, "content"}}
+	odd.Lost = &Lost{"yes", "all", "unknown", Mark{Duplicate, 4, "content"}, ""}
 	write(odd)
 	for _, w := range []*Parquet{a, b} {
 		if err := w.Close(); err != nil {

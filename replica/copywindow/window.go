@@ -2,6 +2,7 @@ package copywindow
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -95,6 +96,35 @@ type Node struct {
 	Metadata *kraft.Log // its own copy of the metadata log, nil without one
 	Times    FileTimes
 	Timing   clusterstate.Timing
+}
+
+// End says until when a node ran before it was copied, by its own clock or the controller's. No record's timestamp counts.
+type End struct {
+	// EarliestMs is 0 and LatestMs is math.MaxInt64 if nothing limits them.
+	EarliestMs, LatestMs int64
+	// MetadataOffset is the end of the node's own metadata log, or 0.
+	MetadataOffset int64
+}
+
+// EndOf returns the End of a node.
+func EndOf(n Node) End {
+	end := End{LatestMs: sample{Node: n}.metadataEndMs()}
+	for _, d := range n.Broker.Dirs {
+		if d.HighWatermarks == nil {
+			continue
+		}
+		// A broker writes this file every few seconds. Whoever has touched another one since has not run it.
+		if written := n.Times.Of(d.HighWatermarks.File); !written.IsZero() {
+			end.EarliestMs = max(end.EarliestMs, written.UnixMilli())
+			end.LatestMs = max(end.LatestMs, written.UnixMilli())
+		}
+	}
+	if n.Metadata != nil {
+		end.EarliestMs = n.Metadata.EndTimeMs
+		end.MetadataOffset = n.Metadata.EndOffset
+	}
+	end.LatestMs = cmp.Or(end.LatestMs, math.MaxInt64)
+	return end
 }
 
 // Find returns the window of each node of a cluster. history is the newest cluster metadata, or nil.

@@ -49,6 +49,7 @@ func open(t *testing.T, facts string) *incident.Incident {
 func options(t *testing.T, receipt string) closing.Options {
 	o := closing.Options{
 		Accepts:  func(int, *model.Partition, *closing.Gap) bool { return false },
+		AnswerOn: func(*model.Partition) model.Answer { return "" },
 		Skips:    func(string) bool { return false },
 		Judged:   func(*model.Partition) {},
 		Finished: func() {},
@@ -197,13 +198,13 @@ func TestCompactedTopics(t *testing.T) {
 	)
 	checkRows(t, []row{
 		{"A newer value supersedes a lost one", lost, healed + "batch key=a ts=200", "", "2 missing, 1 superseded, gap 6..8 yes"},
-		{"An older value does not", lost, healed + "batch key=a ts=99", "", "3 missing, gap 5..8 yes"},
+		{"Even with an older timestamp", lost, healed + "batch key=a ts=99", "", "2 missing, 1 superseded, gap 6..8 yes"},
 		{"Only the last lost value of a key is needed", compact + oldLeader + abc + "batch key=a ; hw 9", healed, "", "3 missing, 1 superseded, gap 6..9 yes"},
 		{"A newer value that only the receipt knows is not verified", lost, healed + "batch key=a ts=200", sent(`"superseded":3`, ""), "3 superseded, 2 unverified superseded, passes"},
 		{"Nothing expires, so the keys of a removed first segment are looked for", alone + first + second + third, alone + second + third, "", "1 missing, 2 superseded, gap 1..2 unknown"},
 		{"Also with a trimmed epoch file", alone + first + second + third, alone + second + third + "epochs 0:3", "", "1 missing, 2 superseded, gap 1..2 unknown"},
 		{"And those of a segment in the middle", alone + first + second + third, alone + first + third, "", "2 missing, gap 3..5 unknown"},
-		{"Unless the cleaner has run", alone + first + second + third, alone + first + third + "cleaner 5", "", "passes"},
+		{"Even if the cleaner has run", alone + first + second + third, alone + first + third + "cleaner 5", "", "2 missing, gap 3..5 unknown"},
 		{"With both policies, records expire", expiring + first + second + third, expiring + second + third + "epochs 0:3", "", "3 expired, passes"},
 	})
 }

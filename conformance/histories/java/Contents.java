@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 /** Decides which keys, values, headers and timestamps the applications send. */
 final class Contents {
     private static final int KEYS = 25;
+    private static final int THREE_DAYS_MS = 3 * 24 * 3600 * 1000;
 
     private final Clock clock;
     private final Random random = new Random(1);
@@ -20,6 +21,9 @@ final class Contents {
             Written record = new Written();
             String own = "v" + (partition.records.size() + i);
             String drawnKey = event.options().getOrDefault("keys", "k") + random.nextInt(KEYS);
+            if (event.has("unique")) {
+                drawnKey = "u" + (partition.records.size() + i);
+            }
             record.key = event.has("keyless") ? "" : event.options().getOrDefault("key", drawnKey);
             record.tombstone = event.has("tombstones") || (i == 0 && event.has("tombstone"));
             record.value = record.tombstone ? null : event.options().getOrDefault("value", own).getBytes(UTF_8);
@@ -33,6 +37,9 @@ final class Contents {
     private long timeOf(Event event, int position) {
         if (event.has("fixed-time")) {
             return Clock.beginning;
+        }
+        if (event.has("event-time")) {
+            return clock.now - 1 - random.nextInt(THREE_DAYS_MS);
         }
         return clock.now - event.count() + (event.has("burst") ? 0 : position);
     }
