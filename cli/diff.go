@@ -51,7 +51,7 @@ Folders, segments or archives that each hold one log are taken as copies of one
 partition, unless their topic ids differ or their names show different partitions.` + pathHelp + exitHelp(
 			"0  the replicas agree or only lag, and all changes are ordinary",
 			"1  they differ, or a later copy has dropped records that may have been committed,",
-			"   has lost a directory, or has a lower high watermark or log start",
+			"   has lost a directory, has new damage, has had an unclean election, or has a lower high watermark or log start",
 			"2  something could not be read, a leader's disk is not among the inputs, or the logs could not be compared (3: both)"),
 		Example: `  kafsck diff leader/ follower/
   kafsck diff copies/
