@@ -254,7 +254,8 @@ func (o *operator) stopFirst(s step, running []int) ([]step, error) {
 	if err := o.play("stop "+joinIDs(running), "wait 12"); err != nil {
 		return nil, err
 	}
-	return []step{o.again()}, o.copyAsAsked(s, nil)
+	rest := []step{o.again()}
+	return rest, o.copyAsAsked(s, rest)
 }
 
 var (

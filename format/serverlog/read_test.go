@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"kafsck/format/serverlog"
+	"kafsck/format/textfile"
 	"kafsck/internal/fixture"
 )
 
@@ -389,10 +390,12 @@ func FuzzRead(f *testing.F) {
 			}
 		}
 	}
+	f.Add([]byte("0\x00"), uint16(0)) // UTF-16 without a byte order mark
 	f.Fuzz(func(t *testing.T, data []byte, cut uint16) {
 		file, err := serverlog.Read(context.Background(), "log", bytes.NewReader(data), serverlog.Options{Broker: -1, MaxEvents: 50})
-		if err != nil && !(len(data) >= 2 && data[0] == 0x1f && data[1] == 0x8b) {
-			t.Fatalf("bytes in memory cannot fail: %v", err)
+		mayFail := bytes.HasPrefix(data, []byte{0x1f, 0x8b}) || errors.As(err, new(*textfile.FormError))
+		if err != nil && !mayFail {
+			t.Fatalf("plain text in memory cannot fail: %v", err)
 		}
 		if len(file.Events) > 50 || int64(len(file.Events)) > file.Lines {
 			t.Fatalf("%d events of %d lines", len(file.Events), file.Lines)

@@ -27,6 +27,9 @@ type Pair struct {
 	Log, Holder *model.Copy
 	// Before is nil unless the holder is from other inputs, which were taken earlier. It is the partition in those.
 	Before *model.Partition
+	// AreReplicas is set if the question is whether two replicas differ. They still do if the holder has passed the later record
+	// without getting it, because it then serves the older value.
+	AreReplicas bool
 }
 
 // Unexplained takes what package diff has found the log to lack, and leaves out what the cleaner can explain. That package has
@@ -98,6 +101,9 @@ func (x Pair) witnesses(from int64) (list []diff.Witness) {
 		}
 		seen = append(seen, c.Log)
 		shared := spans.Clip(sharedOffsets(x.Log, c, from), from, math.MaxInt64)
+		if x.AreReplicas && c.Broker != x.Holder.Broker {
+			shared = spans.Clip(shared, x.Holder.Log.LogEndOffset, math.MaxInt64)
+		}
 		if len(shared) > 0 && c.Log.Lacks(shared[0].From, lists.Last(shared).To, bundle.Hashes) == nil {
 			list = append(list, diff.Witness{Content: diff.Exact(c.Content()), In: shared})
 		}

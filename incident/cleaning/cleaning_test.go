@@ -49,10 +49,10 @@ func TestLaterRecordOnAThirdReplica(t *testing.T) {
 		value  = "replica 2 e0:0..3 e0:4..5 ; hw 5 ; clean\n"
 		third  = "replica 3 e0:0..1 e0:2..3 ; batch base=3 key=k1 value=null ; records e0:4..5 ; cleaner 4 ; hw 5 ; clean\n"
 	)
-	scenario.Rules[bool]{
-		{"Two replicas cannot explain the absence", three + leader + value, true},
-		{"A third one that has the tombstone does", three + leader + value + third, false},
-	}.Check(t, incident.Options{}, func(p *model.Partition) bool { return strings.Contains(lacked(p), " 1..2") })
+	scenario.Rules[string]{
+		{"Two replicas cannot explain the absence", three + leader + value, "lost 1..2 yes, differ 1..2"},
+		{"With the tombstone on a third one nothing is lost, but the holder still serves the value", three + leader + value + third, "differ 1..2"},
+	}.Check(t, incident.Options{}, lacked)
 }
 
 func TestTombstoneThatNeitherCopyHas(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/reader"
+	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
 )
@@ -59,11 +60,23 @@ func noteReplacedSegment(p *model.Partition, c *model.Copy, rest replica.Source)
 // CleanedMeanwhile reports whether the cleaner may have replaced the segments of some offsets while
 // they were copied, and records them as undetermined if so.
 func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
-	if !p.SeemsHot(c) || !p.Compacted() || model.DamagedAt(c, from, to) {
+	if !p.SeemsHot(c) || !p.Compacted() {
+		return false
+	}
+	if model.DamagedAt(c, from, to) || isInActiveSegment(c.Log, from) {
 		return false
 	}
 	AddUndetermined(p, c, from, to, "the log cleaner replaced segments during the copy, or the copy is incomplete").MayLackKeys = true
 	return true
+}
+
+// isInActiveSegment reports whether an offset is in a segment that was still active when it was copied, so that no cleaner had
+// touched it. A roll trims the index, which then has at most one entry for each batch.
+func isInActiveSegment(l *replica.Log, offset int64) bool {
+	const entryBytes = 8
+	last := lists.Last(l.Segments)
+	isUntrimmed := last.Index != nil && last.Index.Size > entryBytes*(l.LogEndOffset-last.BaseOffset)
+	return isUntrimmed && last.BaseOffset <= offset && l.Partition.Cleaner().Proved <= last.BaseOffset
 }
 
 // DeletedMeanwhile reports whether retention may have deleted the segments of some offsets after

@@ -18,7 +18,7 @@ func withoutCleaned(p *model.Partition, sides [2]*model.Copy, list []diff.Diverg
 	}
 	var unexplained [2][]replica.Span
 	for side, gone := range lacked {
-		if gone, err = (cleaning.Pair{Partition: p, Log: sides[side], Holder: sides[1-side]}).Unexplained(gone); err != nil {
+		if gone, err = (cleaning.Pair{Partition: p, Log: sides[side], Holder: sides[1-side], AreReplicas: true}).Unexplained(gone); err != nil {
 			return nil, err
 		}
 		unexplained[side] = diff.SpansOf(gone)

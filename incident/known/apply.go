@@ -40,7 +40,7 @@ func Losses(list *knownfile.List, p *model.Partition) {
 	counted := map[[2]int64]bool{} // by offsets, since two files may list the same records
 	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
 		entries, ok := m.match(&l)
-		if !ok {
+		if !ok || awaitsRepair(&l, entries) {
 			return false
 		}
 		k := model.KnownLoss{Loss: l, State: model.KnownListed, File: entries[0].file.File}
@@ -65,6 +65,12 @@ func Losses(list *knownfile.List, p *model.Partition) {
 	for candidate := range lists.Pointers(p.Candidates) {
 		candidate.Losses = m.without(candidate.Losses)
 	}
+}
+
+// awaitsRepair reports whether a loss is the only sign of a hole that a repair can fill. In a compacted log, a gap is no finding.
+func awaitsRepair(l *model.Loss, entries []entry) bool {
+	isRestored := slices.ContainsFunc(entries, func(e entry) bool { return e.Range != nil && e.Restored > 0 })
+	return l.Cause == model.CauseRecordLoss && len(l.MendedBy) > 0 && !isRestored
 }
 
 // coversTakeover reports whether an unclean election followed a crash at once, and the files are from after it. Releases

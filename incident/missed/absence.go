@@ -142,7 +142,9 @@ func LowestRetention(p *model.Partition, c *model.Copy) (ms int64, isAssumed boo
 func InSyncUntilMs(p *model.Partition, c *model.Copy, ms int64) int64 {
 	earliest := ms
 	for _, a := range absencesOf(p, c, c) {
-		if a.isOngoing || ms <= a.ToMs {
+		// The time before the oldest snapshot says nothing about a copy whose own metadata reach beyond it.
+		precedesMetadata := !a.isKnown && a.FromMs == 0 && a.ToMs <= c.Disk.End().EarliestMs
+		if a.isOngoing || (ms <= a.ToMs && !precedesMetadata) {
 			earliest = min(earliest, a.FromMs)
 		}
 	}

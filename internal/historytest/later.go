@@ -94,8 +94,13 @@ func (m *TwoMoments) CheckHole(choice int) (result Result, err error) {
 func takeBatches(log, how string) (from, to int64, err error) {
 	const lengthAt, lengthEnd, lastDeltaAt = 8, 12, 23
 	data, err := os.ReadFile(log)
-	if err != nil {
+	info, errInfo := os.Stat(log)
+	if err := errors.Join(err, errInfo); err != nil {
 		return 0, 0, err
+	}
+	// With the machine's time on a file, years would lie between the copies.
+	shorten := func(file string, size int) error {
+		return errors.Join(os.Truncate(file, int64(size)), os.Chtimes(file, info.ModTime(), info.ModTime()))
 	}
 	stem := strings.TrimSuffix(log, ".log")
 	from, err = strconv.ParseInt(filepath.Base(stem), 10, 64)
@@ -108,12 +113,12 @@ func takeBatches(log, how string) (from, to int64, err error) {
 		}
 	}
 	if how == "cut" {
-		return from, to, errors.Join(err, os.Truncate(log, int64(kept)))
+		return from, to, errors.Join(err, shorten(log, kept))
 	}
 	for _, suffix := range []string{"log", "index", "timeindex"} {
 		file := fmt.Sprint(stem, ".", suffix)
 		if how == "emptied" {
-			err = errors.Join(err, os.Truncate(file, 0))
+			err = errors.Join(err, shorten(file, 0))
 		} else {
 			err = errors.Join(err, os.Remove(file))
 		}
