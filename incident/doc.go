@@ -13,6 +13,7 @@
 //
 //	model        the types that the stages pass to each other
 //	reader       reads the copies
+//	activity     whether a node ran when its files were read
 //	current      which log directories a broker uses, and which are earlier copies
 //	logstart     where each copy starts, and which deletions its files show
 //	past         which offsets a copy once had

@@ -59,9 +59,8 @@ func (inc *Incident) SetRevived(list []model.Revived) { inc.opt.Revived = list }
 
 // SetDown states that a broker is down, although its files could be those of a running one. It precedes Partitions.
 func (inc *Incident) SetDown(cl *model.Cluster, b *logdir.Broker) {
-	w := &cl.Disks[b].Window
-	if w.State != copywindow.Stopped {
-		*w = copywindow.Window{LostPower: true, Times: w.Times, Timing: w.Timing}
+	if w := cl.Disks[b].Window; w.State != copywindow.Stopped {
+		reader.SetWindow(cl, b, copywindow.Window{LostPower: true, Times: w.Times, Timing: w.Timing})
 	}
 	inc.HotCopies = slices.DeleteFunc(inc.HotCopies, func(x model.HotCopy) bool { return x.Broker == cl.BrokerRefs[b] })
 }

@@ -34,7 +34,7 @@ func leaderless(cl *model.Cluster, selects func(topic string, partition int32) b
 		if !b.IDKnown || cl.State.Brokers[b.ID] == nil {
 			continue
 		}
-		if model.IsRunning(cl, b.ID) && cl.Disks[b].Window.State != copywindow.Stopped {
+		if model.IsInService(cl, b.ID) && cl.Disks[b].Window.State != copywindow.Stopped {
 			lastStart = math.MaxInt64
 		}
 		for _, e := range cl.State.Brokers[b.ID].Events {
@@ -51,7 +51,7 @@ func leaderless(cl *model.Cluster, selects func(topic string, partition int32) b
 		}
 		if last := lists.Last(p.Changes); last.Leader < 0 && lastLedMs(cl, p.Changes) < lastStart {
 			// The last known leader may run, and still wait for the ELR to become empty.
-			down := lists.Without(last.LastKnownELR, func(id int32) bool { return model.IsRunning(cl, id) })
+			down := lists.Without(last.LastKnownELR, func(id int32) bool { return model.IsInService(cl, id) })
 			hasLostDisk := func(broker int32) bool { return runsWithoutDisk(cl, p.Changes, broker) }
 			awaited[fmt.Sprint(t.Name, "-", id.Partition)] = lists.Without(model.StillAssigned(slices.Concat(last.ISR, last.ELR, down), last.Replicas), hasLostDisk)
 		}

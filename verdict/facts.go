@@ -118,7 +118,7 @@ func findStopped(p *model.Partition, f *model.Facts) {
 	for _, c := range p.Live() {
 		down := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped || crashed(c.Broker.ID)
 		// An idle broker's files do not show that it is down, and only a running replica can be elected.
-		isFenced := !model.MayBeRunning(p.Cluster, c.Broker.ID) && !c.Hot()
+		isFenced := !model.MayBeInService(p.Cluster, c.Broker.ID) && !c.Hot()
 		down = down || (isFenced && NeedsUncleanElection(p))
 		for i := range p.Divergences {
 			d := &p.Divergences[i]
@@ -139,8 +139,8 @@ func findStopped(p *model.Partition, f *model.Facts) {
 		}
 	}
 	for _, id := range append(AbsentBrokers(p), emptyBrokers(p)...) {
-		mayHaveReturned := p.Cluster.IsAbsent(id) && model.MayBeRunning(p.Cluster, id)
-		if crashed(id) || (!model.IsRunning(p.Cluster, id) && !mayHaveReturned) {
+		mayHaveReturned := p.Cluster.IsAbsent(id) && model.MayBeInService(p.Cluster, id)
+		if crashed(id) || (!model.IsInService(p.Cluster, id) && !mayHaveReturned) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
@@ -200,7 +200,7 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 	waitsForDead := slices.ContainsFunc(slices.Concat(f.MayLead, f.Awaited), dead)
 	f.MayLead = slices.DeleteFunc(slices.Clone(f.MayLead), dead)
 	// If all who may lead are running, the controller has not elected them by itself, and may prefer a new, empty disk.
-	isOverdue := slices.ContainsFunc(last.replicas, dead) && !slices.ContainsFunc(f.MayLead, func(id int32) bool { return !model.IsRunning(p.Cluster, id) })
+	isOverdue := slices.ContainsFunc(last.replicas, dead) && !slices.ContainsFunc(f.MayLead, func(id int32) bool { return !model.IsInService(p.Cluster, id) })
 	staysLeaderless := len(f.MayLead) == 0 || (waitsForDead && crash != nil) || (isOverdue && !ledByDead)
 	if alive := lists.Without(last.replicas, dead); len(alive) > 0 && staysLeaderless {
 		f.NeedsElection, f.Awaited, f.MayLead = true, nil, sortedIDs(f.MayLead, uncleanChoices(p, alive)...)
@@ -216,7 +216,7 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 		}
 		f.Harmful = append(f.Harmful, id)
 		f.NoDirectory = append(f.NoDirectory, id)
-		if !model.IsRunning(p.Cluster, id) {
+		if !model.IsInService(p.Cluster, id) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}

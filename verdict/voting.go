@@ -52,7 +52,7 @@ func votingOf(cl *model.Cluster, b *logdir.Broker) (v Voting) {
 	v.IsDynamic = cl.Quorum.Dynamic
 	v.Others = lists.Without(voters, func(id int32) bool { return id == b.ID })
 	v.Fenced = lists.Filter(v.Others, func(id int32) bool {
-		return cl.State != nil && cl.State.Brokers[id] != nil && !model.IsRunning(cl, id)
+		return cl.State != nil && cl.State.Brokers[id] != nil && !model.IsInService(cl, id)
 	})
 	if d, found := lists.Find(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }); found {
 		v.LogDir = d.Path

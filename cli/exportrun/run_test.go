@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"testing"
 
+	"kafsck/incident/activity"
 	"kafsck/internal/exit"
 	"kafsck/report/page"
 	"kafsck/verdict/nodes"
@@ -14,7 +15,7 @@ import (
 
 // A shorter or missing file in a copy is not the cleaner's work, so trying again would not help there.
 func TestOnlyRunningBrokersExplainAChangedFile(t *testing.T) {
-	locked := nodes.Table{{State: nodes.Running, Source: nodes.Lock}}
+	locked := nodes.Table{{Value: activity.Value{State: activity.Running, Source: activity.Lock}}}
 	for _, c := range []struct {
 		cause     error
 		nodes     nodes.Table

@@ -102,7 +102,7 @@ func (s *survey) needsVoter(id int32, dead []string) bool {
 func healthOf(cl *model.Cluster) *restorecall.Cluster {
 	h := &restorecall.Cluster{ID: cl.ID}
 	for id := range cl.State.Brokers {
-		if model.IsRunning(cl, id) {
+		if model.IsInService(cl, id) {
 			h.Up = append(h.Up, id)
 		}
 	}

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"kafsck/incident/activity"
 	"kafsck/incident/model"
 	"kafsck/verdict"
 	"kafsck/verdict/nodes"
@@ -11,12 +12,12 @@ import (
 // olderNodes returns as much of the table of nodes as the shards of earlier releases show.
 func olderNodes(hot []model.HotCopy, locked []int32) (t nodes.Table) {
 	for _, b := range verdict.BrokerRefs(locked...) {
-		t = append(t, nodes.Node{Broker: b, State: nodes.Running, Source: nodes.Lock, HasReplicas: true})
+		t = append(t, nodes.Node{Broker: b, Value: activity.Value{State: activity.Running, Source: activity.Lock}, HasReplicas: true})
 	}
 	for _, h := range hot {
 		n := nodes.Node{Broker: h.Broker, IsHot: true, HasReplicas: true}
 		if h.Proved {
-			n.State = nodes.Running
+			n.State = activity.Running
 		}
 		t = append(t, n)
 	}

@@ -51,7 +51,7 @@ func FindFormerIDs(cl *model.Cluster) {
 
 // exists reports whether a broker with an id exists beside b.
 func exists(cl *model.Cluster, b *logdir.Broker, id int32) bool {
-	return cl.Broker(id) != nil || model.IsRunning(cl, id) && cl.State.Brokers[b.ID] != nil
+	return cl.Broker(id) != nil || model.IsInService(cl, id) && cl.State.Brokers[b.ID] != nil
 }
 
 // assignments counts the partitions on a broker's disks that were ever assigned to it. For each of the

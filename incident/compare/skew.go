@@ -53,7 +53,7 @@ func mayHaveRun(p *model.Partition, c *model.Copy) bool {
 	if c.Disk.Metadata != nil {
 		return w.ToMs > 0 && c.Log.MaxTimestamp >= w.SettledBeforeMs()
 	}
-	return p.Cluster.StateFromZooKeeper() && model.IsRunning(p.Cluster, c.Broker.ID) && w.MayBeLater(c.Log.MaxTimestamp)
+	return p.Cluster.StateFromZooKeeper() && model.IsInService(p.Cluster, c.Broker.ID) && w.MayBeLater(c.Log.MaxTimestamp)
 }
 
 // nextWriteMs is the earliest time at which the record after the end of a log can have been written.

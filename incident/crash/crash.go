@@ -245,7 +245,7 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 	cl, last := p.Cluster, lists.LastOrNil(p.Changes)
 	rules := controller.RulesAt(cl.State, clusterstate.Now, p.Topic)
 	rules.Unclean = unclean
-	up := lists.Without(last.Replicas, func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })
+	up := lists.Without(last.Replicas, func(b int32) bool { return !model.IsInService(cl, b) || slices.Contains(last.ISR, b) })
 	state := controller.At(last, rules, up)
 	clean := func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) }
 	// A marker is missing from a copy of "DIR/*", but also after a repair, so both outcomes count.

@@ -41,7 +41,7 @@ func registersClean(cl *model.Cluster, broker int32) bool {
 	}
 	last, b := lists.Last(runs), cl.Broker(broker)
 	switch {
-	case model.IsRunning(cl, broker), len(runs) > 1 && last.Down == last.Registered:
+	case model.IsInService(cl, broker), len(runs) > 1 && last.Down == last.Registered:
 		return true // it has registered already, and the ELR shows the result
 	case b == nil:
 		return last.Stopping.Recorded()
@@ -54,7 +54,7 @@ func registersClean(cl *model.Cluster, broker int32) bool {
 // broker epoch. A repair removes or empties that file.
 func lacksMarker(cl *model.Cluster, broker int32) bool {
 	b := cl.Broker(broker)
-	if b == nil || model.IsRunning(cl, broker) || copywindow.SeenRunning(b) {
+	if b == nil || model.IsInService(cl, broker) || copywindow.SeenRunning(b) {
 		return false
 	}
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {

@@ -41,7 +41,7 @@ func New(t *testing.T, root string) *Cluster {
 	c.hasMetadata = m.State != nil
 	for _, b := range m.Brokers {
 		if b.IDKnown && b.HasPartitions() {
-			c.running[b.ID] = model.IsRunning(m.Cluster, b.ID) && m.Disks[b].Window.State != copywindow.Stopped
+			c.running[b.ID] = model.IsInService(m.Cluster, b.ID) && m.Disks[b].Window.State != copywindow.Stopped
 		}
 	}
 	return c

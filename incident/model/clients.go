@@ -25,7 +25,7 @@ func StallOf(opt *Options, p *Partition) *Stall {
 		return nil
 	}
 	watermark := leader.Log.HighWatermark
-	if watermark == nil || *watermark >= leader.Log.LogEndOffset || !IsRunning(p.Cluster, last.Leader) {
+	if watermark == nil || *watermark >= leader.Log.LogEndOffset || !IsInService(p.Cluster, last.Leader) {
 		return nil
 	}
 	needed, _ := MinISR(p.Config().OnBroker(last.Leader), opt.MinISR, opt.MinISRSource)

@@ -159,12 +159,12 @@ func serviceOf(cl *Cluster, id int32) service {
 	return outOfService
 }
 
-// IsRunning reports whether the cluster state shows a broker as registered and not fenced. It is false if the
+// IsInService reports whether the cluster state shows a broker as registered and not fenced. It is false if the
 // broker's disk is dead, or shows that it has lost power since then. False does not prove that the broker is down.
-func IsRunning(cl *Cluster, id int32) bool { return serviceOf(cl, id) == inService }
+func IsInService(cl *Cluster, id int32) bool { return serviceOf(cl, id) == inService }
 
-// MayBeRunning is IsRunning, but also holds if a gap in the metadata may hide the broker's return.
-func MayBeRunning(cl *Cluster, id int32) bool { return serviceOf(cl, id) != outOfService }
+// MayBeInService is IsInService, but also holds if a gap in the metadata may hide the broker's return.
+func MayBeInService(cl *Cluster, id int32) bool { return serviceOf(cl, id) != outOfService }
 
 // Broker returns the node with that id, or nil if it is not among the inputs.
 func (cl *Cluster) Broker(id int32) *logdir.Broker {

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/format/kraft"
+	"kafsck/incident/activity"
 	"kafsck/replica/copywindow"
 )
 
@@ -66,6 +67,7 @@ type Disk struct {
 	Metadata *kraft.Log // the node's own copy of the metadata log, or nil
 	Newest   time.Time  // the latest plausible modification time of the node's files, or zero
 	Window   copywindow.Window
+	Activity activity.Value
 	// End is a function because it has to read the metadata of an earlier copy.
 	End func() copywindow.End `cbor:"-" json:"-"`
 }

@@ -162,12 +162,12 @@ func (e *ElectionPlan) Course() *Course {
 // isDown reports whether a broker is down. Without a majority of the controllers the metadata cannot record that, so
 // its disk has to show it.
 func isDown(cl *model.Cluster, id int32) bool {
-	return !model.IsRunning(cl, id) || looksStopped(cl, id)
+	return !model.IsInService(cl, id) || looksStopped(cl, id)
 }
 
 // mayBeUp is the opposite of isDown, except that both hold if a gap in the metadata may hide the broker's return.
 func mayBeUp(cl *model.Cluster, id int32) bool {
-	return model.MayBeRunning(cl, id) && !looksStopped(cl, id)
+	return model.MayBeInService(cl, id) && !looksStopped(cl, id)
 }
 
 func looksStopped(cl *model.Cluster, id int32) bool {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"kafsck/incident/activity"
 	"kafsck/incident/agreement"
 	"kafsck/incident/current"
 	"kafsck/incident/ensemble"
@@ -55,7 +56,8 @@ func Open(inc *model.Inputs) {
 		agreement.FindFormerIDs(cl)
 		findWindows(inc, cl)
 		for _, b := range cl.Earlier {
-			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}, End: sync.OnceValue(func() copywindow.End { return endOfEarlier(b) })}
+			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}, Activity: activity.Value{State: activity.Down, LooksStopped: true},
+				End: sync.OnceValue(func() copywindow.End { return endOfEarlier(b) })}
 			cl.BrokerRefs[b] = cl.BrokerRefs[b.Later]
 		}
 		quorum.FindRefetching(inc, cl)
@@ -89,7 +91,8 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 		w.Times = nodes[i].Times
 		w = withStatements(w, cl, b, inc.Options)
 		w.Timing = cl.Timing
-		cl.Disks[b].Window, cl.Disks[b].Newest = w, w.Times.Newest
+		SetWindow(cl, b, w)
+		cl.Disks[b].Newest = w.Times.Newest
 		end := copywindow.EndOf(nodes[i])
 		cl.Disks[b].End = func() copywindow.End { return end }
 		if w.Hot() {
@@ -105,7 +108,7 @@ func withStatements(w copywindow.Window, cl *model.Cluster, b *logdir.Broker, o 
 	switch {
 	case b.IsLocked():
 		// Until it gets new records, a broker's files look as they did before its start.
-		serves := b.IDKnown && model.IsRunning(cl, b.ID) && !w.LostPower
+		serves := b.IDKnown && model.IsInService(cl, b.ID) && !w.LostPower
 		if serves && w.State == copywindow.Stopped {
 			newest := w.Times.Newest.UnixMilli()
 			w = copywindow.Window{State: copywindow.Consistent, FromMs: newest, ToMs: newest, Times: w.Times}

@@ -11,7 +11,7 @@ import (
 // hasHandedOver reports whether a replica has shut down cleanly, and only clean elections have dropped its last records.
 func hasHandedOver(p *model.Partition, c *model.Copy) bool {
 	leader := p.Ruling.LeaderCopy
-	isServed := leader.Readable() && !p.Ruling.Guess && model.IsRunning(p.Cluster, leader.Broker.ID)
+	isServed := leader.Readable() && !p.Ruling.Guess && model.IsInService(p.Cluster, leader.Broker.ID)
 	isIntact := c.Log.Partition.LogDir.CleanShutdown && c.AtStart == model.FindsIntact
 	if !isServed || !isIntact || len(p.Losses) == 0 {
 		return false

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/activity"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
@@ -12,45 +13,12 @@ import (
 	"kafsck/verdict"
 )
 
-// State is what a node was doing.
-type State uint8
-
-// The states. The disks of a dead node are gone for good.
-const (
-	Unknown State = iota
-	Running
-	Down
-	Dead
-)
-
-// Source is what shows a state, or what leaves it unknown.
-type Source uint8
-
-// The sources.
-const (
-	// Files are the node's own files, compared with the cluster metadata.
-	Files Source = iota
-	// NoFencing means that a separate controller would have fenced the broker if it had been down for long.
-	NoFencing
-	// Bundle means that kafsck collect saw the node hold its lock. Its state is unknown if it was not serving.
-	Bundle
-	// Operator is a statement such as --stopped.
-	Operator
-	// Lock means that the node holds its lock right now.
-	Lock
-	// Replicas means that the verdict on a partition has found the broker down.
-	Replicas
-)
-
 // Node is a row of the table.
 type Node struct {
 	Broker model.BrokerRef
-	State  State
-	Source Source
+	activity.Value
 	// IsHot is set if its files were read at different moments, or look like that because of a crash.
 	IsHot bool
-	// LooksStopped is set if its files show no process that was serving.
-	LooksStopped bool
 	// HasReplicas is false for a separate controller, and for a new disk.
 	HasReplicas bool
 	// IsRegistered is set if the newest metadata show it as serving. It may have started after it was copied.
@@ -76,7 +44,7 @@ func Of(inc *incident.Incident) (t Table) {
 		}
 		for _, b := range verdict.BrokerRefs(cl.Dead...) {
 			if cl.Broker(b.ID) == nil {
-				t = append(t, Node{Broker: b, State: Dead, Source: Operator})
+				t = append(t, Node{Broker: b, Value: activity.Value{State: activity.Dead, Source: activity.Operator}})
 			}
 		}
 	}
@@ -85,32 +53,11 @@ func Of(inc *incident.Incident) (t Table) {
 
 func rowOf(cl *model.Cluster, b *logdir.Broker) Node {
 	w := cl.Disks[b].Window
-	n := Node{Broker: cl.BrokerRefs[b], IsHot: w.Hot(), HasReplicas: b.HasPartitions(), IsRegistered: b.IDKnown && model.IsRunning(cl, b.ID)}
+	n := Node{Broker: cl.BrokerRefs[b], Value: cl.Disks[b].Activity, IsHot: w.Hot(), HasReplicas: b.HasPartitions(), IsRegistered: b.IDKnown && model.IsInService(cl, b.ID)}
 	isInMetadata := b.IDKnown && cl.State != nil && cl.State.Brokers[b.ID] != nil
 	n.IsFenced = isInMetadata && !n.IsRegistered
 	n.wasSeenRunning = copywindow.SeenRunning(b)
 	n.AwaitsQuorum = copywindow.HasUnrecordedRestart(copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata}, cl.State)
-	n.LooksStopped = w.State == copywindow.Stopped
-	// Rebuilt metadata have no broker that a controller could fence.
-	canBeFenced := (cl.State == nil || len(cl.State.Brokers) > 0) && slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController)
-	switch {
-	case b.IsLocked():
-		n.Source = Lock
-	case w.Confirmed:
-		n.Source = Operator
-	case n.wasSeenRunning:
-		n.Source = Bundle
-	case w.State == copywindow.Consistent && canBeFenced:
-		n.Source = NoFencing
-	}
-	isStatedRunning := n.Source == Operator && !n.LooksStopped
-	isSeenRunning := n.Source == Lock || w.State == copywindow.Running
-	switch {
-	case isSeenRunning, isStatedRunning, n.Source == NoFencing:
-		n.State = Running
-	case n.LooksStopped && !w.MayBeSnapshot:
-		n.State = Down
-	}
 	return n
 }
 
@@ -126,9 +73,9 @@ func (t Table) WithStopped(brokers []model.BrokerRef) Table {
 		}
 		n := &t[at]
 		n.isStopped = true
-		if n.Source == Files || n.Source == NoFencing {
-			n.State = Down
-			n.Source = Replicas
+		if n.Source == activity.Files || n.Source == activity.NoFencing {
+			n.State = activity.Down
+			n.Source = activity.Replicas
 		}
 	}
 	return t
@@ -156,42 +103,40 @@ func (t Table) Where(is func(Node) bool) (list []model.BrokerRef) {
 
 // IsProvedRunning reports whether something shows that a node was running, and not just that nothing stopped it.
 func (t Table) IsProvedRunning(b model.BrokerRef) bool {
-	return slices.Contains(t.Where(Node.isProvedRunning), b)
+	return slices.Contains(t.Where(Node.Runs), b)
 }
-
-func (n Node) isProvedRunning() bool { return n.State == Running && n.Source != NoFencing }
 
 // SeemsToServe is like IsProvedRunning, but includes a hot copy, and leaves out a process that has not registered.
 func (t Table) SeemsToServe(b model.BrokerRef) bool {
 	return slices.Contains(t.Where(func(n Node) bool {
-		return n.IsHot || (n.isProvedRunning() && !n.LooksStopped)
+		return n.IsHot || n.Serves()
 	}), b)
 }
 
 // IsUnfenced is like SeemsToServe, but includes a broker of which the files show only that no controller has fenced it.
 func (t Table) IsUnfenced(b model.BrokerRef) bool {
-	return t.SeemsToServe(b) || slices.Contains(t.Where(func(n Node) bool { return n.Source == NoFencing }), b)
+	return t.SeemsToServe(b) || slices.Contains(t.Where(func(n Node) bool { return n.Source == activity.NoFencing }), b)
 }
 
 // Locked returns the nodes that run on their directories among the inputs.
 func (t Table) Locked() []model.BrokerRef {
-	return t.Where(func(n Node) bool { return n.Source == Lock })
+	return t.Where(func(n Node) bool { return n.Source == activity.Lock })
 }
 
 // HasProcess reports whether a node was seen to hold its lock. It may still wait for the quorum, and no metadata then show it.
 func (t Table) HasProcess(b model.BrokerRef) bool {
-	return slices.Contains(t.Where(func(n Node) bool { return n.Source == Lock || n.Source == Bundle }), b)
+	return slices.Contains(t.Where(Node.HasProcess), b)
 }
 
 // Unsure returns the brokers of which only the operator can say whether they were running. afterStart is set once the
 // brokers are back: without new records, a copy then looks as if it were from before the start.
 func (t Table) Unsure(afterStart bool) []model.BrokerRef {
 	return t.Where(func(n Node) bool {
-		isInferred := n.Source == Files && n.HasReplicas && n.Broker.Known
+		isInferred := n.Source == activity.Files && n.HasReplicas && n.Broker.Known
 		if afterStart && n.LooksStopped {
 			return isInferred && n.IsRegistered
 		}
-		return isInferred && n.State == Unknown
+		return isInferred && n.State == activity.Unknown
 	})
 }
 
@@ -199,7 +144,7 @@ func (t Table) Unsure(afterStart bool) []model.BrokerRef {
 // much older than its fencing, and so look like those of a running one.
 func (t Table) FencedSinceCopy() []model.BrokerRef {
 	return t.Where(func(n Node) bool {
-		isInferred := n.Source == Files || n.Source == NoFencing
+		isInferred := n.Source == activity.Files || n.Source == activity.NoFencing
 		isBroker := n.HasReplicas && n.Broker.Known
 		return isBroker && isInferred && n.IsFenced
 	})

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/activity"
 	"kafsck/incident/model"
 	"kafsck/verdict"
 )
@@ -14,15 +15,15 @@ func (t Table) Given(stated *incident.Options) Table {
 	for i := range t {
 		switch n := &t[i]; {
 		case n.isStatedDown(stated):
-			n.State = Down
-			n.Source = Operator
+			n.State = activity.Down
+			n.Source = activity.Operator
 		case n.Broker.Known && slices.Contains(stated.Running, n.Broker.ID):
-			n.State = Running
-			n.Source = Operator
+			n.State = activity.Running
+			n.Source = activity.Operator
 		}
 	}
 	for _, b := range verdict.BrokerRefs(stated.Dead...) {
-		t = append(t, Node{Broker: b, State: Dead, Source: Operator})
+		t = append(t, Node{Broker: b, Value: activity.Value{State: activity.Dead, Source: activity.Operator}})
 	}
 	return t
 }
@@ -42,7 +43,7 @@ func (t Table) Contradicts(stated *incident.Options) bool {
 // is dead, because the steps for that are those of an outage.
 func (t Table) CountDown() (down, all int) {
 	all = max(len(t.Where(func(n Node) bool { return n.HasReplicas })), 1)
-	if slices.ContainsFunc(t, func(n Node) bool { return n.State == Dead }) {
+	if slices.ContainsFunc(t, func(n Node) bool { return n.State == activity.Dead }) {
 		return all, all
 	}
 	return len(t.Where(Node.isOutOfService)), all
@@ -55,8 +56,8 @@ func (t Table) OutOfService() []model.BrokerRef {
 
 // isOutOfService reports whether the operator, or else both the files and the metadata, show a node as not serving.
 func (n Node) isOutOfService() bool {
-	if n.Source == Operator {
-		return n.State == Down
+	if n.Source == activity.Operator {
+		return n.State == activity.Down
 	}
 	isBroker := n.HasReplicas && n.Broker.Known
 	return isBroker && n.LooksStopped && !n.IsRegistered

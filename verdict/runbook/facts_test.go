@@ -3,6 +3,7 @@ package runbook
 import (
 	"testing"
 
+	"kafsck/incident/activity"
 	"kafsck/incident/model"
 	"kafsck/repair/plan"
 	"kafsck/verdict"
@@ -19,7 +20,7 @@ func TestWhatAStateAloneShows(t *testing.T) {
 	running := func(ids ...int32) func(*State) {
 		return func(s *State) {
 			for _, b := range verdict.BrokerRefs(ids...) {
-				s.Nodes = append(s.Nodes, nodes.Node{Broker: b, HasReplicas: true, State: nodes.Running, Source: nodes.Lock})
+				s.Nodes = append(s.Nodes, nodes.Node{Broker: b, HasReplicas: true, Value: activity.Value{State: activity.Running, Source: activity.Lock}})
 			}
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/incident/activity"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
@@ -157,7 +158,7 @@ func newRunbook(s State) *runbook { return &runbook{facts: newFacts(s), wait: s.
 // an earlier plan names it.
 func (r *runbook) downOrRepaired() []model.BrokerRef {
 	// No partition waits for a broker whose replicas have all moved, but the statement on it holds until it has started.
-	statedDown := r.Nodes.Where(func(n nodes.Node) bool { return n.HasReplicas && n.State == nodes.Down && n.Broker.In(r.Down) })
+	statedDown := r.Nodes.Where(func(n nodes.Node) bool { return n.HasReplicas && n.State == activity.Down && n.Broker.In(r.Down) })
 	brokers := verdict.Union(r.Nodes.Stopped(), slices.Concat(r.repaired(), r.repairedBefore(), statedDown)...)
 	if r.Folder.IsStillDown && len(r.Nodes.Stopped()) == 0 { // the folder waits for such a broker too
 		brokers = verdict.Union(brokers, r.Nodes.OutOfService()...)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/activity"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/incident/scenario"
@@ -155,7 +156,7 @@ func TestADamagedBrokerThatHoldsItsLockIsStoppedBeforeItsRepair(t *testing.T) {
 		replica 2 e0:0..10 ; damage batch=4 field=crc`, incident.Options{})
 	c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
 	c.Add(scenario.Partition(t, inc))
-	idle := nodes.Table{{Broker: verdict.BrokerRefs(2)[0], State: nodes.Running, Source: nodes.Lock}}
+	idle := nodes.Table{{Broker: verdict.BrokerRefs(2)[0], Value: activity.Value{State: activity.Running, Source: activity.Lock}}}
 	state := runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in"), Nodes: idle})
 	if list := runbook.Steps(state); !slices.Equal(list.Brokers(steps.Stop), []int32{2}) || list.Has(steps.Plan) {
 		t.Errorf("the steps are %v", list)

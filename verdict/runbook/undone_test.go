@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"kafsck/format/restorecall"
+	"kafsck/incident/activity"
 	"kafsck/incident/finding"
 	"kafsck/verdict"
 	"kafsck/verdict/nodes"
 )
 
 func TestTheCommandThatLowersALogStartCanRun(t *testing.T) {
-	running := nodes.Table{{Broker: verdict.BrokerNamed("1")[0], State: nodes.Running, Source: nodes.Lock}}
+	running := nodes.Table{{Broker: verdict.BrokerNamed("1")[0], Value: activity.Value{State: activity.Running, Source: activity.Lock}}}
 	for name, c := range map[string]struct {
 		survey *restorecall.Survey
 		nodes  nodes.Table

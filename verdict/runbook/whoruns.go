@@ -3,6 +3,7 @@ package runbook
 import (
 	"slices"
 
+	"kafsck/incident/activity"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
@@ -108,7 +109,7 @@ func (r *runbook) premise() (list steps.List) {
 		return nil
 	}
 	assumed := r.Nodes.Where(func(n nodes.Node) bool {
-		isInferred := n.Source == nodes.Files || n.Source == nodes.NoFencing
+		isInferred := n.Source == activity.Files || n.Source == activity.NoFencing
 		isBroker := n.HasReplicas && n.Broker.Known
 		return isBroker && isInferred && !n.LooksStopped
 	})
