@@ -67,8 +67,6 @@ a crash that the next start repairs are only notes.
 	addInputFlags(cmd.Flags())
 	addManifestFlag(cmd.Flags())
 	addJudgeFlags(cmd.Flags())
-	addFreedFlag(cmd.Flags())
-	addKnownFlag(cmd.Flags())
 	addFailOnFlag(cmd.Flags(), &o.failOn)
 	addReleaseFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd.Flags())

@@ -68,8 +68,6 @@ partition, unless their topic ids differ or their names show different partition
 	addInputFlags(cmd.Flags())
 	addManifestFlag(cmd.Flags())
 	addJudgeFlags(cmd.Flags())
-	addFreedFlag(cmd.Flags())
-	addKnownFlag(cmd.Flags())
 	addAllFlag(cmd.Flags(), &o.all)
 	addFullFlag(cmd.Flags())
 	addShardFlag(cmd.Flags())

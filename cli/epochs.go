@@ -51,7 +51,7 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 	}
 	addInputFlags(cmd.Flags())
 	addManifestFlag(cmd.Flags())
-	addLeaderFlag(cmd.Flags())
+	addJudgeFlags(cmd.Flags())
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition and every epoch")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "draw bars with ASCII characters (the default if the locale is not UTF-8)")
 	addFullFlag(cmd.Flags())
@@ -60,17 +60,14 @@ A PATH may also be a leader-epoch-checkpoint without its log, under any name.` +
 
 func runEpochs(ctx context.Context, a *console.App, r *request.Request, o *epochsOptions) error {
 	r.IsView = true
-	c, err := r.Discover(a)
-	if err != nil {
-		return err
-	}
-	return epochsCase(ctx, a, r, c, o)
+	return judging(epochsCase)(ctx, a, r, o)
 }
 
 // epochsCase runs the verb on discovered inputs.
-func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *epochsOptions) error {
+func epochsCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *epochsOptions, opt incident.Options) error {
 	// Epochs agree again once lost records are truncated, so the text has to name such a loss.
-	s, err := openCase(ctx, a, r, c, &r.Input, incident.Options{Leaders: r.Leaders.IDs, Compare: !a.JSON && !a.Quiet})
+	opt.Compare = !a.JSON && !a.Quiet
+	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}

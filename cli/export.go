@@ -119,7 +119,6 @@ an error or an interrupt leaves no file.
 	addSchemasFlag(f, &o.Schemas)
 	addJudgeFlags(f)
 	addBootstrapFlag(f)
-	addGradeFlags(f)
 	addFullFlag(f)
 	return cmd
 }

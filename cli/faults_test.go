@@ -58,7 +58,7 @@ func TestFailedReads(t *testing.T) {
 			return historyCase(context.Background(), a, &request.Request{Verb: "history", Paths: []string{"x"}}, c, &historyOptions{all: true}, incident.Options{})
 		},
 		"epochs": func(a *console.App, c *logdir.Case) error {
-			return epochsCase(context.Background(), a, &request.Request{Verb: "epochs", Paths: []string{"x"}}, c, &epochsOptions{})
+			return epochsCase(context.Background(), a, &request.Request{Verb: "epochs", Paths: []string{"x"}}, c, &epochsOptions{}, incident.Options{})
 		},
 		"ls": func(a *console.App, c *logdir.Case) error {
 			return lsCase(context.Background(), a, &request.Request{Verb: "ls", Paths: []string{"x"}}, c)

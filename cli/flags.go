@@ -86,8 +86,6 @@ func addCommandConfigFlag(f *pflag.FlagSet) {
 	f.String(string(statement.CommandConfig), "", "`FILE` with client properties for TLS or SASL, for the printed commands; kafsck does not read it")
 }
 
-const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"
-
 // addClosingFlags adds the flags of the closing check.
 func addClosingFlags(f *pflag.FlagSet) {
 	f.Var(new(input.FileList), string(statement.Before), "the closing check: account for every record of the first evidence in this `PATH` (repeatable)")
@@ -155,30 +153,21 @@ func addLeaderFlag(f *pflag.FlagSet) {
 	f.Var(new(request.Leaders), "leader", "the leader, regardless of the metadata: the path of its copy, or PARTITION=ID such as orders-0=2 (repeatable)")
 }
 
-// addJudgeFlags is for verbs that compare replicas and print steps.
+// addJudgeFlags declares the statements. Every verb that judges takes all of them, so that a printed command can pass any on.
 func addJudgeFlags(f *pflag.FlagSet) {
 	addLeaderFlag(f)
-	f.Var(new(brokerIDsFlag), "dead", "this broker's or controller's disks are gone for good, so the steps go on without them (repeatable)")
 	addCommandConfigFlag(f)
-}
-
-// addGradeFlags is for verbs that say whether lost records were committed.
-func addGradeFlags(f *pflag.FlagSet) {
-	f.Int("min-isr", 0, "`N` is min.insync.replicas in the brokers' server.properties, which the metadata does not show")
-	f.Var(new(input.FileList), "server-properties", serverPropertiesHelp)
-	f.Var(new(input.FileList), "acks", "`FILE` or folder of acknowledged records: JSON Lines with topic, partition, offset, and timestamp or value (repeatable)")
-	f.Bool("acks-complete", false, "the --acks file is complete, so records that it does not list were not acknowledged")
-	addStateFlags(f)
 	addServerLogFlags(f)
 	addKnownFlag(f)
-}
-
-// addStateFlags adds the flags that say in which state the brokers and the recovery are.
-func addStateFlags(f *pflag.FlagSet) {
+	f.Var(new(brokerIDsFlag), "dead", "this broker's or controller's disks are gone for good, so the steps go on without them (repeatable)")
+	f.Int("min-isr", 0, "`N` is min.insync.replicas in the brokers' server.properties, which the metadata does not show")
+	f.Var(new(input.FileList), "server-properties", "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)")
+	f.Var(new(input.FileList), "acks", "`FILE` or folder of acknowledged records: JSON Lines with topic, partition, offset, and timestamp or value (repeatable)")
+	f.Bool("acks-complete", false, "the --acks file is complete, so records that it does not list were not acknowledged")
 	f.Bool("stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
 	f.Var(new(brokerIDsFlag), "down", "this broker was down when it was copied, whatever the metadata say, and needs a start (repeatable)")
 	f.Var(new(brokerIDsFlag), "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
-	addFreedFlag(f)
+	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, or its oldest records are meant to be gone (repeatable)")
 	f.Var(new(brokerIDsFlag), "new-disk", "the empty log directory of this broker is on a new disk, and the old one is gone for good (repeatable)")
 	f.StringArray("gone", nil, "no disk has a directory of this `PARTITION` any more, so its records count as lost (a list or a pattern; repeatable)")
 	f.StringArray("retired-id", nil, "no producer uses this transactional `ID` any more, so it does not matter that its markers are rejected (repeatable)")
@@ -186,11 +175,6 @@ func addStateFlags(f *pflag.FlagSet) {
 	f.Bool("no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
 	f.Var(new(input.FileList), "saved", "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")
 	f.Var(new(input.FileList), "applied", "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
-}
-
-// addFreedFlag is for every verb that calls missing oldest segments undetermined, because it ends that doubt.
-func addFreedFlag(f *pflag.FlagSet) {
-	f.Var(new(brokerIDsFlag), "freed", "space has been freed on this broker, or its oldest records are meant to be gone (repeatable)")
 }
 
 func addKnownFlag(f *pflag.FlagSet) {
@@ -224,9 +208,6 @@ func addReleaseFlag(f *pflag.FlagSet) {
 
 // addMaxTimeoutFlag is for the verbs that report hanging transactions.
 func addMaxTimeoutFlag(f *pflag.FlagSet) {
-	if f.Lookup("server-properties") == nil {
-		f.Var(new(input.FileList), "server-properties", serverPropertiesHelp)
-	}
 	f.Var(new(durationFlag(txns.MaxTransactionTimeout)), string(statement.MaxTimeout), "the brokers' transaction.max.timeout.ms, as a `DURATION`")
 }
 

@@ -111,7 +111,6 @@ partitions. Only a running coordinator knows whether a member is still alive.` +
 	f.BoolVar(&o.all, "all", false, "show every group and position, including deleted positions")
 	f.StringVar(&o.out, "out", "", "write a script with all resets, and its input files, to the new `DIR`")
 	addJudgeFlags(f)
-	addGradeFlags(f)
 	addFullFlag(f)
 	return cmd
 }
@@ -167,7 +166,7 @@ func groupsCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 		p.Errors = slices.DeleteFunc(p.Errors, func(e logdir.PathError) bool {
 			return slices.ContainsFunc(failed, func(known logdir.PathError) bool { return known.Path == e.Path })
 		})
-		s.scope.Add(p, verdict.AbsentBrokers(p))
+		s.scope.Add(p, p.AbsentReplicas().NotGiven)
 		failed = append(failed, p.Errors...)
 		if gap, ok := incident.CommitGapIn(p); ok && o.concerns(gap, g, views) {
 			gaps = append(gaps, gap)

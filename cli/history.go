@@ -86,7 +86,6 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 	f.Var(&o.to, "to", "only what happened before this time")
 	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative if it was slow), such as 2=-1.5s; corrects its times in --all (repeatable)")
 	addJudgeFlags(f)
-	addGradeFlags(f)
 	addFullFlag(f)
 	return cmd
 }

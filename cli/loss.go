@@ -54,7 +54,6 @@ which partitions were truncated, by how many offsets, and after which election.`
 	addManifestFlag(cmd.Flags())
 	addJudgeFlags(cmd.Flags())
 	addBootstrapFlag(cmd.Flags())
-	addGradeFlags(cmd.Flags())
 	addFullFlag(cmd.Flags())
 	addShardFlag(cmd.Flags())
 	return cmd

@@ -39,7 +39,7 @@ func (s *session) planning() *planning { return &planning{s: s, hashing: &consol
 // seen records a partition that was judged.
 func (p *planning) seen(x *model.Partition) {
 	x.Facts = verdict.FactsOf(x)
-	p.s.scope.Add(x, verdict.AbsentBrokers(x))
+	p.s.scope.Add(x, x.AbsentReplicas().NotGiven)
 	if p.unread = append(p.unread, x.Errors...); len(x.Errors) > 0 {
 		p.s.app.Fail(exit.Incomplete)
 	}

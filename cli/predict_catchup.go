@@ -79,7 +79,6 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
 	addInputFlags(cmd.Flags())
 	addFullFlag(cmd.Flags())
 	addJudgeFlags(cmd.Flags())
-	addKnownFlag(cmd.Flags())
 	f := cmd.Flags()
 	f.Int32Var(&o.follower, "follower", -1, "only the replicas of this broker `ID`; if the broker's disks are not among the inputs, they count as empty")
 	f.Lookup("follower").DefValue = ""

@@ -61,7 +61,6 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 	addInputFlags(cmd.Flags())
 	addManifestFlag(cmd.Flags())
 	addJudgeFlags(cmd.Flags())
-	addGradeFlags(cmd.Flags())
 	addKafkaFlag(cmd.Flags(), "release of the brokers, such as 3.9: it decides how followers truncate")
 	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if the leader-epoch-checkpoint files had been repaired first; the only value is \"`epochs`\"")
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition, including those where nothing is at stake")

@@ -74,7 +74,6 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
 	addInputFlags(f)
 	addManifestFlag(f)
 	addJudgeFlags(f)
-	addGradeFlags(f)
 	addKafkaFlag(f, "the `RELEASE` of Kafka that will start, such as 3.9 or 2.8")
 	f.BoolVar(&o.clean, "clean", false, "assume a clean shutdown, even without .kafka_cleanshutdown")
 	f.BoolVar(&o.unclean, "unclean", false, "assume a crash, even with .kafka_cleanshutdown")

@@ -16,7 +16,6 @@ import (
 	"kafsck/cli/input"
 	"kafsck/cli/repairrun"
 	"kafsck/cli/request"
-	"kafsck/cli/statement"
 	"kafsck/format/archive"
 	"kafsck/incident"
 	"kafsck/incident/model"
@@ -78,10 +77,8 @@ If that cannot work, the log is moved aside and fetched again, which needs --con
 	addKafkaFlag(f, "the `RELEASE` of Kafka that will run on the result (default: inferred from the files)")
 	addInputFlags(f)
 	addJudgeFlags(f)
-	addFreedFlag(f)
 	addBootstrapFlag(f)
 	f.StringVar(&x.aside, asideFlag, "", "with --bootstrap-server: move the logs that are fetched again into this `FOLDER` on another disk")
-	f.Var(new(input.FileList), string(statement.Saved), "with --bootstrap-server: an export `FILE` that has the records which only this broker has (repeatable)")
 	addRemoteSegmentsFlag(f)
 	addFullFlag(f)
 	cmd.AddCommand(newRepairEpochsCommand(a))

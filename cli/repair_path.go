@@ -19,6 +19,7 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/format/incidentdir"
+	"kafsck/incident/model"
 	"kafsck/internal/exit"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
@@ -197,6 +198,15 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 		return err
 	}
 	state := s.state()
+	if len(t.Plan.Actions) > 0 && runbook.ChangesAny(t.Plan, s.opt.Running) && !x.dryRun {
+		return &exit.Failure{Bits: exit.Refused, Err: errors.New("--running says that this node runs; nothing was changed. Run this again without that flag once it is down")}
+	}
+	if len(t.Plan.Actions) == 0 && s.mayHaveRun() && state.Case.Class() > verdict.Warning {
+		x.plan.leavesNodeAsItIs = true // those faults may follow only from the assumption that it has crashed
+		s.progress.Finish()
+		x.app.Bits = 0
+		return x.repair(ctx, dirs, alone)
+	}
 	if list := runbook.BeforeRepair(state); len(list) > 0 {
 		x.app.Fail(exit.Findings)
 		return x.print(ctx, work, nil, nil, "NOT YET  lost+found has files that must be put back before a repair. Nothing was changed", list)
@@ -217,6 +227,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	}
 	s.scope.Answer = &runbook.Answer{Case: state.Case} // the steps depend on what this run goes on to do
 	guide := &runbook.InPlace{State: runbook.With(state, t.Question()), Repeat: x.repeat, IsStatedDown: x.req.Stated.Last(statement.Down) != ""}
+	guide.AssumesRunning = x.plan.leavesNodeAsItIs
 	guide.NamesEpochFiles = x.target.EpochFiles
 	quickly := append([]string{"--" + quickFlag}, x.statedForAllLogs().Words()...)
 	if alone || x.req.IsFiltered() {
@@ -226,6 +237,13 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	guide.OtherDisks = s.inc.OtherDisks()
 	guide.WithOtherDisks = runbook.OnPaths(append(slices.Clone(x.target.LogDirs), "LOGDIR...")...)("repair", quickly...)
 	return x.carryOut(ctx, work, t, guide)
+}
+
+// mayHaveRun reports whether a repair has taken a node to be down, although the verdict assumes that it ran.
+func (s *session) mayHaveRun() bool {
+	return s.question == nil && slices.ContainsFunc(s.inc.Clusters, func(cl *model.Cluster) bool {
+		return slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return cl.Disks[b].Window.MayHaveRun })
+	})
 }
 
 // repairInLogDir gives up the session on partitions alone, and begins again with their log directories.
@@ -328,7 +346,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 	list := guide.Steps(offered)
 	if guide.Metadata.OneDisk.IsEmpty {
 		a.Fail(exit.Incomplete)
-	} else if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) {
+	} else if guide.Case.Asked.Survey != nil && !list.Has(steps.Start) && list.Next() >= 0 {
 		a.Fail(exit.Findings)
 	} else if len(offered)+withheld == 0 && guide.IsHealedByStart() {
 		a.Bits &^= exit.Findings

@@ -54,6 +54,8 @@ type repairPlanOptions struct {
 	leaders *repair.Leaders
 	// inPlace is set if a node will start on these very files, so that no fault can be blamed on copying them.
 	inPlace bool
+	// leavesNodeAsItIs is set once it is clear that there is nothing to repair, so that the node need not be down.
+	leavesNodeAsItIs bool
 }
 
 func newRepairPlanCommand(a *console.App) *cobra.Command {
@@ -120,8 +122,6 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	addInputFlags(f)
 	addManifestFlag(f)
 	addJudgeFlags(f)
-	addStateFlags(f)
-	addKnownFlag(f)
 	addKafkaFlag(f, fmt.Sprintf("the `RELEASE` of Kafka that will run on the result, such as 3.9 (default: inferred from the inputs, else %s)", broker.Latest))
 	f.StringSliceVar(&o.only, "only", nil, "plan only these actions, by `KIND` or id; this also confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND`, id or [BROKER:]TOPIC-PARTITION")
@@ -229,8 +229,11 @@ func (o *repairPlanOptions) open(ctx context.Context, a *console.App, r *request
 		return nil, err
 	}
 	oneNode := len(c.Brokers) == 1 && c.Brokers[0].IDKnown
-	if o.inPlace && oneNode && !slices.ContainsFunc(c.LogDirs(), (*logdir.LogDir).InUse) {
+	isStated := opt.Stopped || len(opt.Down)+len(opt.Running) > 0
+	mayAssume := o.inPlace && !o.leavesNodeAsItIs && !isStated
+	if mayAssume && oneNode && !slices.ContainsFunc(c.LogDirs(), (*logdir.LogDir).InUse) {
 		opt.Down = []int32{c.Brokers[0].ID}
+		opt.IsDownAssumed = true
 	}
 	allowForReplicas(c, planBytesPerReplica)
 	opt.Files, opt.Tell, opt.Compare, opt.Transactions = true, true, true, true

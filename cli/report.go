@@ -78,7 +78,6 @@ when, what was lost for good, and what each application has to know.` + pathHelp
 	addInputFlags(f)
 	addManifestFlag(f)
 	addJudgeFlags(f)
-	addGradeFlags(f)
 	addFailOnFlag(f, &o.failOn)
 	addMaxTimeoutFlag(f)
 	return cmd

@@ -128,7 +128,7 @@ func salvageReplicas(ctx context.Context, a *console.App, r *request.Request, o 
 		Kafsck: version(), Kafka: release, Now: time.Now(), Prefer: prefer, Typed: s.paths.Typed,
 		Seen: func(p *model.Partition) {
 			work.seen(p)
-			absent = append(absent, verdict.AbsentBrokers(p)...)
+			absent = append(absent, p.AbsentReplicas().NotGiven...)
 			lost.Add(verdict.Total(p.Topic, p.Losses))
 		},
 		Hash:     work.hash,

@@ -33,7 +33,7 @@ func (s *session) partitions(ctx context.Context, bits func(*model.Partition) ve
 			if s.results != nil {
 				s.results.Add(p)
 			}
-			s.scope.Add(p, verdict.AbsentBrokers(p))
+			s.scope.Add(p, p.AbsentReplicas().NotGiven)
 			if s.keeper != nil {
 				s.keeper.Add(ctx, p)
 			}

@@ -51,7 +51,6 @@ A single file that is no segment is shown as dump prints it.
 	}
 	addInputFlags(cmd.Flags())
 	addJudgeFlags(cmd.Flags())
-	addGradeFlags(cmd.Flags())
 	addKafkaFlag(cmd.Flags(), "the `RELEASE` of Kafka to assume for predictions, such as 3.9 or 2.8")
 	o.schemas.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&o.theme, "theme", "", "colours for a `BACKGROUND`: dark, light, or plain for none (default: by NO_COLOR and COLORFGBG, else dark)")

@@ -87,7 +87,6 @@ func (o *verdictOptions) addFlags(f *pflag.FlagSet) {
 	addManifestFlag(f)
 	addJudgeFlags(f)
 	addBootstrapFlag(f)
-	addGradeFlags(f)
 	addAllFlag(f, &o.all)
 	addFailOnFlag(f, &o.failOn)
 	addReleaseFlag(f)

@@ -13,7 +13,6 @@ import (
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/logdir"
-	"kafsck/replica/copywindow"
 )
 
 // This file says why clients get nothing although no file is at fault. None of it is a loss.
@@ -34,7 +33,7 @@ func leaderless(cl *model.Cluster, selects func(topic string, partition int32) b
 		if !b.IDKnown || cl.State.Brokers[b.ID] == nil {
 			continue
 		}
-		if model.IsInService(cl, b.ID) && cl.Disks[b].Window.State != copywindow.Stopped {
+		if model.IsInService(cl, b.ID) && cl.Disks[b].Activity.IsAssumedToServe() {
 			lastStart = math.MaxInt64
 		}
 		for _, e := range cl.State.Brokers[b.ID].Events {

@@ -105,6 +105,9 @@ func (inc *Incident) Findings() (out []finding.Finding) {
 	for _, x := range inc.FullDisks() {
 		out = append(out, x.Finding())
 	}
+	for _, d := range inc.Case.LogDirs() {
+		out = append(out, check.OpenSegments(d.Broker.String(), d)...)
+	}
 	out = append(out, inspect.FailedStarts(in, out)...)
 	out = append(out, inspect.CheckInputs(in)...)
 	inc.Errors = append(inc.Errors, in.Errors...)

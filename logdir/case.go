@@ -234,6 +234,8 @@ type LogDir struct {
 	// Live says that another process holds the lock on .lock: a broker runs on this directory.
 	// False proves nothing: the directory may be a copy or the lock held on another machine.
 	Live bool
+	// Process is nil unless Live is set.
+	Process *Process
 
 	Partitions []*Partition // by topic, partition, state, name
 	Metadata   *Partition   // __cluster_metadata-0, nil absent; not in Partitions

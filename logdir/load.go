@@ -123,6 +123,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 		return ld // left out of the case
 	}
 	d.dirs = append(d.dirs, fd)
+	f = d.withOpenSegments(ld, f)
 	d.saw(f, nil)
 	d.openPrestartFiles(f)
 	d.progress(len(f.entries), 0)

@@ -50,7 +50,7 @@ func (w *dirPlanner) mayFetchAgain() bool {
 		return false
 	}
 	leader := ruling.LeaderCopy
-	leaderIsDown := leader.ConfirmedDown() || leader.Log.Partition.LogDir.CleanShutdown
+	leaderIsDown := leader.Activity().IsStatedDown() || leader.Log.Partition.LogDir.CleanShutdown
 	isEligible := slices.Contains(slices.Concat(state.ISR, state.ELR), c.Broker.ID)
 	mayLead := w.p.Stale || w.p.PendingCrash() != nil || (leaderIsDown && isEligible)
 	differsOtherwise := slices.ContainsFunc(w.p.Divergences, func(d model.Divergence) bool {

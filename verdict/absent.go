@@ -72,15 +72,3 @@ func whyUndetermined(p *model.Partition, reason string) string {
 	}
 	return reason
 }
-
-// AbsentBrokers returns the brokers that have a replica of p according to the metadata, but are not among the inputs.
-// It leaves out those whose disks are dead, since nobody can add them.
-func AbsentBrokers(p *model.Partition) []int32 {
-	if p.TopicID == "" || len(p.Changes) == 0 {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(p.Changes[len(p.Changes)-1].Replicas), func(id int32) bool {
-		_, relabelled := p.Cluster.Relabelled[id]
-		return relabelled || !p.Cluster.IsAbsent(id)
-	})
-}

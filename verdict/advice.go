@@ -104,7 +104,7 @@ func Advise(p *model.Partition) Advice {
 // absentOutOfSync returns the replicas that are not among the inputs and have not followed the leader yet.
 // One of them may have lost records that retention or compaction has removed from the other copies.
 func absentOutOfSync(p *model.Partition) []int32 {
-	return slices.DeleteFunc(AbsentBrokers(p), func(id int32) bool { return slices.Contains(p.Changes[len(p.Changes)-1].ISR, id) })
+	return slices.DeleteFunc(p.AbsentReplicas().NotGiven, func(id int32) bool { return slices.Contains(p.Changes[len(p.Changes)-1].ISR, id) })
 }
 
 func (a *Advice) save(files ...model.CopyRef) {

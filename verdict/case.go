@@ -67,6 +67,8 @@ type Case struct {
 	FailedOver bool
 	// Truncated counts the records that only files of kafsck prestart have, where no leader's log can judge them.
 	Truncated int64
+	// LackSegments are the brokers whose logs look as if files had been removed.
+	LackSegments []model.BrokerRef
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
 	// TornBrokers are the brokers whose copies leave them undetermined.
@@ -149,6 +151,7 @@ func (c *Case) Add(p *model.Partition) Partition {
 	}
 	c.Known.Add(p)
 	c.Remains.Add(p)
+	c.LackSegments = Union(c.LackSegments, lackingSegments(p)...)
 	c.FailedOver = c.FailedOver || p.FailedOver
 	if c.LossOnly {
 		if MayHaveLost(p) {

@@ -132,7 +132,7 @@ func (s *Seen) add(p *model.Partition) {
 			s.ElectedUncleanly = sortedIDs(s.ElectedUncleanly, c.Leader)
 		}
 	}
-	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)
+	s.Absent = sortedIDs(s.Absent, p.AbsentReplicas().NotGiven...)
 	s.WithoutMetadata = s.WithoutMetadata || lacksMetadata(p)
 	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
 }
@@ -154,7 +154,7 @@ func (s *Seen) addReplicas(p *model.Partition, read []*model.Copy) {
 	if len(read) > 1 {
 		s.Paired++
 	}
-	isInPart := len(logs) < len(read) || lacksReplica(p, read)
+	isInPart := len(logs) < len(read) || p.AbsentReplicas().AnyExists()
 	lacksOldest := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.OldestSegmentRemoved })
 	if isInPart || lacksOldest {
 		s.InPart++
@@ -177,17 +177,6 @@ func (s *Seen) addReplicas(p *model.Partition, read []*model.Copy) {
 
 func lacksMetadata(p *model.Partition) bool {
 	return p.Cluster == nil || (p.Cluster.State == nil && !p.Cluster.IsAlone())
-}
-
-// lacksReplica reports whether the metadata name a replica that was not read, and whose disk still exists.
-func lacksReplica(p *model.Partition, read []*model.Copy) bool {
-	last := lists.LastOrNil(p.Changes)
-	if last == nil || len(read) >= len(last.Replicas) {
-		return false
-	}
-	return slices.ContainsFunc(last.Replicas, func(id int32) bool {
-		return !slices.Contains(p.Cluster.Dead, id) && !slices.ContainsFunc(read, func(c *model.Copy) bool { return c.Broker.Is(id) })
-	})
 }
 
 func eachHasPartner(logs []*model.Copy, fits func(a, b *model.Copy) bool) bool {

@@ -6,7 +6,6 @@ import (
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
-	"kafsck/internal/lists"
 )
 
 func hasDamagedBytes(p *model.Partition, b model.BrokerRef) bool {
@@ -17,7 +16,7 @@ func hasDamagedBytes(p *model.Partition, b model.BrokerRef) bool {
 
 // addAbsentReplicas notes the replicas that could spare a repair from dropping records.
 func (r *Restart) addAbsentReplicas(p *model.Partition) {
-	absent := lists.Without(AbsentBrokers(p), func(id int32) bool { return slices.Contains(p.Cluster.Dead, id) })
+	absent := p.AbsentReplicas().NotGiven
 	live := p.ReadableLive()
 	if len(absent) == 0 || len(live) == 0 {
 		return

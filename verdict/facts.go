@@ -13,7 +13,6 @@ import (
 	"kafsck/incident/tails"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/replica/copywindow"
 )
 
 // FactsOf returns the facts of a partition. It is the only function in this package that needs open logs, so a
@@ -116,7 +115,7 @@ func findStopped(p *model.Partition, f *model.Facts) {
 		return crash != nil && slices.ContainsFunc(crash.Processes, func(x model.Process) bool { return x.Broker == id })
 	}
 	for _, c := range p.Live() {
-		down := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped || crashed(c.Broker.ID)
+		down := (c.Disk != nil && c.Activity().LooksStopped) || crashed(c.Broker.ID)
 		// An idle broker's files do not show that it is down, and only a running replica can be elected.
 		isFenced := !model.MayBeInService(p.Cluster, c.Broker.ID) && !c.Hot()
 		down = down || (isFenced && NeedsUncleanElection(p))
@@ -138,7 +137,7 @@ func findStopped(p *model.Partition, f *model.Facts) {
 			f.Stopped = Union(f.Stopped, c.Broker)
 		}
 	}
-	for _, id := range append(AbsentBrokers(p), emptyBrokers(p)...) {
+	for _, id := range append(p.AbsentReplicas().NotGiven, emptyBrokers(p)...) {
 		mayHaveReturned := p.Cluster.IsAbsent(id) && model.MayBeInService(p.Cluster, id)
 		if crashed(id) || (!model.IsInService(p.Cluster, id) && !mayHaveReturned) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
@@ -288,7 +287,7 @@ func TruncatedTo(p *model.Partition, leader, follower *model.Copy) int64 {
 // damaged. A stopped broker's metadata ends when it stopped, so without newer metadata any missing broker may have been
 // elected since.
 func findUnchecked(p *model.Partition, f *model.Facts) {
-	absent := AbsentBrokers(p)
+	absent := p.AbsentReplicas().NotGiven
 	if len(absent) == 0 {
 		return
 	}

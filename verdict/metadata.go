@@ -48,6 +48,8 @@ type Metadata struct {
 	EmptyDisks []model.EmptyDisk
 	// Refetching are the nodes that must fetch their metadata log from the controllers again.
 	Refetching []model.BrokerRef
+	// OpenSegments are those of all clusters.
+	OpenSegments []OpenSegments `cbor:",omitempty"`
 
 	clusters []*model.Cluster
 }
@@ -64,6 +66,7 @@ func MetadataOf(clusters []*model.Cluster) (m Metadata) {
 	}
 	for _, cl := range clusters {
 		m.Refetching = Union(m.Refetching, cl.Refetching...)
+		m.OpenSegments = append(m.OpenSegments, openSegmentsOf(cl)...)
 		m.FromZooKeeper = m.FromZooKeeper || cl.StateFromZooKeeper()
 		m.LacksZooKeeperLogs = m.LacksZooKeeperLogs || cl.ZooKeeperWithoutLogs != "" && cl.UsesZooKeeper()
 		for _, b := range cl.Brokers {

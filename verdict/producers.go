@@ -14,7 +14,7 @@ func (r *Restart) addBlocked(p *model.Partition) {
 	}
 	r.Blocked = lists.Distinct(slices.Concat(r.Blocked, p.Blocked))
 	r.Coordinators = Union(r.Coordinators, BrokerRefs(lists.Last(p.Changes).Replicas...)...)
-	isAbsent := slices.ContainsFunc(AbsentBrokers(p), func(id int32) bool { return !slices.Contains(p.Cluster.Dead, id) })
+	isAbsent := len(p.AbsentReplicas().NotGiven) > 0
 	differs := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return Matters(&d) })
 	r.CannotExpire = r.CannotExpire || isAbsent || differs || len(p.Errors) > 0
 }

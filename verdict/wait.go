@@ -73,7 +73,7 @@ func WaitOf(p *model.Partition) (w Wait) {
 			w.IsOwnController = w.IsOwnController || isOnlyController(p.Cluster, u.Broker)
 		}
 	}
-	absent := AbsentBrokers(p)
+	absent := p.AbsentReplicas().NotGiven
 	if len(absent) == 0 || p.Ruling.Removed || p.Known.Unsettled {
 		return w
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/format/serverlog"
 	"kafsck/internal/lists"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 )
 
@@ -55,15 +55,12 @@ func logsOfProcess(c *logdir.Case) (files []string) {
 		if !held || pid <= 0 {
 			continue
 		}
-		links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
-		for _, link := range links {
-			file, err := os.Readlink(link)
+		open, _ := rofs.OpenFilesOf(pid) // without them, the operator has to name the logs
+		for _, f := range open {
+			file := f.Name
 			name := filepath.Base(file)
-			isOutput := filepath.Base(link) == "1" || strings.HasSuffix(name, ".log")
-			if err != nil || !isOutput || logdir.KnownName(name) {
-				continue
-			}
-			if !filepath.IsAbs(file) || !isRegular(file) {
+			isOutput := filepath.Base(f.Link) == "1" || strings.HasSuffix(name, ".log")
+			if !isOutput || logdir.KnownName(name) || !isRegular(file) {
 				continue
 			}
 			entries, _ := os.ReadDir(filepath.Dir(file))

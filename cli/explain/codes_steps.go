@@ -4,6 +4,7 @@ package explain
 var stepGroups = []group{
 	{"what a step does", "steps.Kind", []entry{
 		{"keep-stopped", "The brokers must not start before a later step names them."},
+		{"keep-running", "The brokers must not stop before a later step names them, because only their processes may have some segments."},
 		{"keep", "Copy the evidence, and the records that some replica lacks, into the incident's folder."},
 		{"add-input", "Give kafsck more evidence, and run it again."},
 		{"setting", "Change the configuration of the cluster or of a node."},

@@ -118,7 +118,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *model.Partition, out *inve
 	o := x.o
 	text := &x.text
 	if o.Missing && !slices.ContainsFunc(x.Scope.Closing.Check.Gaps, func(g closing.Gap) bool { return g.Partition.Name == p.Name }) {
-		text.Scope.Add(p, verdict.AbsentBrokers(p))
+		text.Scope.Add(p, p.AbsentReplicas().NotGiven)
 		return nil
 	}
 	if x.isGivenUp(p.Topic) {

@@ -40,11 +40,27 @@ type Value struct {
 	LooksStopped bool
 }
 
-// Runs reports whether something shows that the node was running, and not just that nothing stopped it.
-func (v Value) Runs() bool { return v.State == Running && v.Source != NoFencing }
+// AtRest is the answer for files that no process changes any more, such as an earlier copy.
+var AtRest = Value{State: Down, LooksStopped: true}
 
-// Serves is like Runs, but leaves out a process that has not registered.
-func (v Value) Serves() bool { return v.Runs() && !v.LooksStopped }
+// Runs reports whether something shows that the node had a process, and not just that nothing stopped it.
+func (v Value) Runs() bool { return v.HasProcess() || (v.State == Running && v.Source != NoFencing) }
+
+// Serves is like Runs, but leaves out a process that has not registered, or has gone down since.
+func (v Value) Serves() bool { return v.State == Running && v.Source != NoFencing && !v.LooksStopped }
 
 // HasProcess reports whether the node was seen to hold its lock. It may still wait for the quorum, and no metadata then show it.
 func (v Value) HasProcess() bool { return v.Source == Lock || v.Source == Bundle }
+
+// IsAssumedToServe reports whether the node serves, or nothing shows that it does not.
+func (v Value) IsAssumedToServe() bool { return !v.LooksStopped }
+
+// IsAssumed reports whether that is only an assumption.
+func (v Value) IsAssumed() bool { return v.IsAssumedToServe() && !v.Runs() }
+
+// IsStatedDown reports whether the operator has said that the node was down.
+func (v Value) IsStatedDown() bool { return v.Source == Operator && v.LooksStopped }
+
+// IsLocked reports whether the node runs on these very files right now. A broker unlocks a directory that it takes offline, so any
+// of its locks counts.
+func (v Value) IsLocked() bool { return v.Source == Lock }

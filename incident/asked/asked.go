@@ -130,7 +130,7 @@ func (c *comparison) outcome() model.Outcome {
 		return model.AskedNotShown
 	case model.IsOtherTopic(c.p, s):
 		return model.AskedOtherTopic
-	case isRunning(c.own):
+	case c.own.Activity().IsLocked():
 		return c.whileRunning()
 	case s.HasNoLeader():
 		return c.besideFollowers()
@@ -138,12 +138,6 @@ func (c *comparison) outcome() model.Outcome {
 		return model.AskedUnanswered
 	}
 	return c.besideLeader()
-}
-
-// isRunning looks at all log directories, because a broker unlocks one that it takes offline.
-func isRunning(c *model.Copy) bool {
-	dir := c.Log.Partition.LogDir
-	return dir.Live || (dir.Broker != nil && dir.Broker.IsLocked())
 }
 
 // neverFetches reports whether a log with another topic id blocks its partition. Only KRaft sets it aside. With ZooKeeper, the

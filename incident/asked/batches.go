@@ -52,7 +52,7 @@ func (c *comparison) emptiedSegment(ctx context.Context) *int64 {
 		}
 	}
 	empty = spans.Clip(empty, cleaned.From, cleaned.To)
-	isSettled := !isRunning(c.own) && !slices.ContainsFunc(log.Partition.Segments, isRenamed)
+	isSettled := !c.own.Activity().IsLocked() && !slices.ContainsFunc(log.Partition.Segments, isRenamed)
 	// Most healthy compacted logs have an empty segment, so the sizes come first.
 	mayHaveMore := c.State.Log.Bytes == nil || *c.State.Log.Bytes > log.Bytes
 	if len(empty) == 0 || bytes > smallFetch/2 {

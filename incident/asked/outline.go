@@ -7,6 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/format/restorecall"
+	"kafsck/incident/activity"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/logstart"
@@ -26,7 +27,7 @@ func leaderEpochs(s *restorecall.Partition, own *model.Copy) epoch.Log {
 		history = append(history, epoch.Entry{Epoch: e.Epoch, StartOffset: e.Start})
 	}
 	end := s.Log.End
-	if own != nil && isRunning(own) && own.Log.Epochs().Latest() >= history.Latest() {
+	if own != nil && own.Activity().IsLocked() && own.Log.Epochs().Latest() >= history.Latest() {
 		end = max(end, own.Log.LogEndOffset)
 		for _, r := range own.Log.Lineage {
 			if r.Epoch > history.Latest() {
@@ -44,7 +45,7 @@ func outlineOf(p *model.Partition, s *restorecall.Partition, own *model.Copy, sh
 	log := &replica.Log{Source: replica.Source{Partition: dir, State: replica.Live}, LogStartOffset: listedStart(s.Log), LogEndOffset: epochs.End,
 		Checkpoint: epochs.Checkpoint, Loaded: epochs.Checkpoint, Lineage: epochs.Extended().Batches}
 	// The answer is newer than any file.
-	disk := &model.Disk{Newest: time.UnixMilli(math.MaxInt64 / 2)}
+	disk := &model.Disk{Activity: activity.AtRest, Newest: time.UnixMilli(math.MaxInt64 / 2)}
 	outline := &model.Copy{Index: -1, Broker: model.NodeRef(s.Leader), State: replica.Live, Log: log, Disk: disk, End: model.EndFinal, Clipped: true, IsOutline: true}
 	if own == nil {
 		own = &model.Copy{Log: &replica.Log{Source: log.Source}}

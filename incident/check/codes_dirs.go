@@ -21,6 +21,12 @@ var dirCodes = inScope(ScopeLogDir, []Code{
 		Kafka:          "Takes the log directory offline at the first failed write, and stops if it was the last one or holds the metadata log. A start fails in the same way, before retention frees anything.",
 		Do:             "Enlarge the volume, or run kafsck usage on the broker: it shows what to move away and which setting keeps the disk from filling again. Do not delete files by hand.",
 		WhyNotRepaired: "a repair frees no space"},
+	{Code: finding.RemovedSegmentsOpen, Severities: severities(damage),
+		Meaning:        "Segments were removed from a log directory, and the running broker still has them open.",
+		How:            "Somebody deleted files by hand, often to free space. That frees none until the broker stops.",
+		Kafka:          "Serves their records, and appends to the active one. A stop loses them.",
+		Do:             "Do not stop the broker. kafsck on its log directory prints the commands that save them.",
+		WhyNotRepaired: "the broker has to keep running until they are saved"},
 	{Code: finding.RecoveryWillScan, Normal: true, Severities: severities(note), Meaning: "The next start is unclean, and the broker must scan older segments as well as the active ones before it serves clients.",
 		How: "The broker was killed while its recovery points were out of date. Kafka writes them once a minute, at a clean shutdown, and after loading all logs. " +
 			"If a start is killed before that, the next one repeats the scan.",

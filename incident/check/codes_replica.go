@@ -127,7 +127,8 @@ var replicaCodes = inScope(ScopeReplica, []Code{
 		Do:             "Move the file out of the partition directory.",
 		WhyNotRepaired: "the file name does not show the base offset",
 		DoByHand:       "Move the file out of the log directory, then run kafsck salvage --scan FILE."},
-	{Code: finding.PartitionMetadataMissing, Traits: FirstFile, Plan: warning, Severities: severities(damage), Meaning: "A partition directory of a KRaft broker has no partition.metadata.",
+	{Code: finding.PartitionMetadataMissing, Traits: FirstFile, Plan: warning, Severities: severities(note, damage),
+		When: "a note if the directory has no records, and the metadata lack its topic", Meaning: "A partition directory of a KRaft broker has no partition.metadata.",
 		How: "The file was left out of a restore or a manual repair.",
 		Kafka: "Renames the directory to -stray at startup, so the cluster loses this replica. The broker fetches it again if other brokers have the data. " +
 			"Kafka 3.7 fails to start instead.",

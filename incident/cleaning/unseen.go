@@ -113,11 +113,10 @@ func (x Pair) hasCleanedGapFrom(next int64) (bool, error) {
 // cleanedBelow returns the offset below which the cleaner of any replica may have worked. A follower copies the gaps of its leader.
 func (x Pair) cleanedBelow() (offset int64) {
 	p := x.Partition
-	live := p.ReadableLive()
-	if state := p.Metadata.Last(); state != nil && len(live) < len(state.Replicas) {
+	if p.AbsentReplicas().Any() {
 		return logdir.Unbounded
 	}
-	for _, c := range live {
+	for _, c := range p.ReadableLive() {
 		offset = max(offset, c.Log.CleanedBelow().Possible)
 	}
 	return offset

@@ -67,7 +67,7 @@ func compactedBelow(p *model.Partition) (below int64) {
 	beforeChange := cleanableBeforeChange(p)
 	cleaned := line
 	hasLostLine := slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Log.Partition.Cleaner().IsLost() })
-	if line == 0 || lacksReplica(p) || hasLostLine { // a replica that was moved has no line, and an unknown one may be higher
+	if line == 0 || p.AbsentReplicas().Any() || hasLostLine { // a replica that was moved has no line, and an unknown one may be higher
 		cleaned = max(line, beforeChange)
 	}
 	if cleaned == 0 && !hasLine {
@@ -105,12 +105,6 @@ func cleanableBeforeChange(p *model.Partition) (offset int64) {
 		offset = max(offset, endOfSegmentsUntil(c.Log, change.TimeMs))
 	}
 	return offset
-}
-
-// lacksReplica reports whether the metadata name a replica that is not among the inputs.
-func lacksReplica(p *model.Partition) bool {
-	last := p.Metadata.Last()
-	return last != nil && len(p.ReadableLive()) < len(last.Replicas)
 }
 
 // endOfSegmentsUntil returns the offset from which every segment has a record that is later than a time.

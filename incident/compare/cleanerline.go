@@ -32,7 +32,7 @@ func inferPolicyFromLine(p *model.Partition) {
 // knowsAllCleaners reports whether the topic is known to have no policy of its own, and the inputs have the current line of
 // each replica.
 func knowsAllCleaners(p *model.Partition) bool {
-	return p.Metadata.Last() != nil && !lacksReplica(p) && !slices.ContainsFunc(p.ReadableLive(), (*model.Copy).Hot)
+	return p.Metadata.Last() != nil && !p.AbsentReplicas().Any() && !slices.ContainsFunc(p.ReadableLive(), (*model.Copy).Hot)
 }
 
 // GapAboveCleaner returns a gap that no cleaner's line explains, whose batches another replica has, and the copy with it.

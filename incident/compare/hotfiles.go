@@ -41,7 +41,7 @@ func dropReplacedSegments(ctx context.Context, inc *model.Inputs, p *model.Parti
 // mayBeHot reports whether a copy lacks the other files of its broker, which would show whether that was running.
 func mayBeHot(c *model.Copy) bool {
 	d := c.Log.Partition.LogDir
-	wasDown := d.CleanShutdown || c.ConfirmedDown() || c.Disk.Window.LostPower
+	wasDown := d.CleanShutdown || c.Activity().IsStatedDown() || c.Disk.Window.LostPower
 	return (d.Bare || d.Partial) && !wasDown
 }
 

@@ -13,7 +13,6 @@ import (
 	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
-	"kafsck/replica/copywindow"
 )
 
 // findPolicy decides whether the topic is compacted. It uses cleanup.policy if the running cluster or its stored state gives it,
@@ -99,6 +98,9 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	case metadata.Foreign:
 		r.Why = "the cluster metadata has no topic with this id, and the topic name belongs to a topic with another id"
 		return nil
+	case p.IsEmptyLeftover():
+		r.Why = "the cluster metadata has no such topic, and its directories have no records"
+		return nil
 	case last == nil && p.Cluster.State != nil && len(p.Live()) > 0:
 		p.Stale = true
 	case last != nil && (last.Uncertain || p.LatestEpoch() > last.LeaderEpoch):
@@ -163,12 +165,11 @@ func successorOfDead(p *model.Partition, last *kraft.Change) (longest *model.Cop
 func runningSuccessor(p *model.Partition, last *kraft.Change) *model.Copy {
 	live := p.ReadableLive()
 	leader, found := lists.Find(live, func(c *model.Copy) bool { return c.Broker.Is(last.Leader) })
-	if !found || leader.Disk.Window.State != copywindow.Stopped {
+	if !found || !leader.Activity().LooksStopped {
 		return nil
 	}
 	running := lists.Filter(live, func(c *model.Copy) bool {
-		isRunning := c.Disk.Window.State == copywindow.Running || (c.Disk.Window.Confirmed && !c.ConfirmedDown())
-		return isRunning && c.Broker.In(last.ISR) && model.Continues(c, leader)
+		return c.Activity().Serves() && c.Broker.In(last.ISR) && model.Continues(c, leader)
 	})
 	if len(running) == 0 {
 		return nil

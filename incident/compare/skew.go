@@ -40,6 +40,8 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 		return model.EndFinal
 	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
 		return model.EndGrowing
+	case c.Activity().Serves() && !c.Disk.AwaitsQuorum && !w.Hot() && mayHaveRun(p, c):
+		return model.EndGrowing
 	case w.Hot(), mayHaveRun(p, c):
 		return model.EndUncertain
 	}
@@ -51,21 +53,30 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 func mayHaveRun(p *model.Partition, c *model.Copy) bool {
 	w := c.Disk.Window
 	if c.Disk.Metadata != nil {
-		return w.ToMs > 0 && c.Log.MaxTimestamp >= w.SettledBeforeMs()
+		return w.ToMs > 0 && writtenMs(c, c.Log.MaxTimestamp) >= w.SettledBeforeMs()
 	}
-	return p.Cluster.StateFromZooKeeper() && model.IsInService(p.Cluster, c.Broker.ID) && w.MayBeLater(c.Log.MaxTimestamp)
+	return p.Cluster.StateFromZooKeeper() && model.IsInService(p.Cluster, c.Broker.ID) && w.MayBeLater(writtenMs(c, c.Log.MaxTimestamp))
+}
+
+// writtenMs returns the latest time at which a copy can have got a record with a timestamp. A producer's clock may be ahead, so
+// the time of the file limits it.
+func writtenMs(c *model.Copy, timestamp int64) int64 {
+	if last := lists.LastOrNil(c.Log.Segments); last != nil {
+		return c.Disk.Window.NoLaterThan((*last).Log, timestamp)
+	}
+	return timestamp
 }
 
 // nextWriteMs is the earliest time at which the record after the end of a log can have been written.
 func nextWriteMs(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
-	ms, end := c.Log.MaxTimestamp, c.Log.LogEndOffset
+	ms, end := writtenMs(c, c.Log.MaxTimestamp), c.Log.LogEndOffset
 	for _, other := range p.ReadableLive() {
 		if !c.Hot() || inc.Options.FilesOnly || other.Log.LogEndOffset <= end {
 			continue
 		}
 		for b, err := range other.Blocks(end, end+1) {
 			if err == nil && b.Whole() { // after a failed read the earlier time is kept, which is the cautious choice
-				return max(ms, b.MaxTimestamp)
+				return max(ms, writtenMs(other, b.MaxTimestamp))
 			}
 		}
 	}
@@ -137,7 +148,7 @@ func writtenAfterMetadata(p *model.Partition, log, holder *model.Copy, from, to 
 		return false, nil
 	}
 	// A broker that went down and has not started since still has the log that was copied.
-	if runs := p.Cluster.Runs[log.Broker.ID]; len(runs) > 0 && log.Disk.Window.State == copywindow.Stopped {
+	if runs := p.Cluster.Runs[log.Broker.ID]; len(runs) > 0 && log.Activity().LooksStopped {
 		if last := lists.Last(runs); last.Down.Recorded() && last.Registered.Offset < r.EndOffset {
 			return false, nil
 		}
@@ -149,7 +160,7 @@ func writtenAfterMetadata(p *model.Partition, log, holder *model.Copy, from, to 
 		if err != nil {
 			return false, err
 		}
-		if newest >= 0 && b.Epoch != newest || b.MaxTimestamp < copiedMs {
+		if newest >= 0 && b.Epoch != newest || writtenMs(holder, b.MaxTimestamp) < copiedMs {
 			return false, nil
 		}
 		if b.Summary && b.Base <= from {

@@ -7,7 +7,6 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
-	"kafsck/replica/copywindow"
 )
 
 // This file has the evidence in one partition that a process did not complete its shutdown.
@@ -71,5 +70,5 @@ func isLeftBy(c *model.Copy, run *model.Run) bool {
 	if own := c.Disk.Metadata; own != nil {
 		return own.EndOffset > run.Stopping.Offset
 	}
-	return c.Disk.Window.State == copywindow.Stopped && c.Disk.Newest.UnixMilli() >= run.Stopping.TimeMs
+	return c.Activity().LooksStopped && c.Disk.Newest.UnixMilli() >= run.Stopping.TimeMs
 }

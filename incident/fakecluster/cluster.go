@@ -17,7 +17,6 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/logdir"
-	"kafsck/replica/copywindow"
 )
 
 const cleanShutdown = ".kafka_cleanshutdown"
@@ -41,7 +40,7 @@ func New(t *testing.T, root string) *Cluster {
 	c.hasMetadata = m.State != nil
 	for _, b := range m.Brokers {
 		if b.IDKnown && b.HasPartitions() {
-			c.running[b.ID] = model.IsInService(m.Cluster, b.ID) && m.Disks[b].Window.State != copywindow.Stopped
+			c.running[b.ID] = model.IsInService(m.Cluster, b.ID) && m.Disks[b].Activity.IsAssumedToServe()
 		}
 	}
 	return c

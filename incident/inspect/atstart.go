@@ -153,7 +153,7 @@ func afterStart(inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Su
 // another replica was given with its older segments. Whoever copies only the newest segments does so on every broker.
 func compareOldest(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	dir := c.Log.Partition
-	isExplained := dir.IsLoose() || isDeletingOldest(c) || c.Extent().HasRemotePart()
+	isExplained := dir.IsLoose() || isDeletingOldest(p, c) || c.Extent().HasRemotePart()
 	if isExplained || past.MayBeDeleting(p, c) {
 		return
 	}

@@ -65,7 +65,7 @@ func DoubtOldest(opt *model.Options, p *model.Partition) {
 		f, found := lists.Find(p.Findings, func(f finding.Finding) bool {
 			return f.Code == finding.OldestSegmentRemoved && f.Severity == finding.Note && f.At.Broker == c.Broker.Name
 		})
-		if !found || c.Broker.In(opt.Freed) || !c.Extent().IsListedCurrent || isDeletingOldest(c) {
+		if !found || c.Broker.In(opt.Freed) || !c.Extent().IsListedCurrent || isDeletingOldest(p, c) {
 			continue
 		}
 		hasDeleted := func(other *model.Copy) bool { return other.Extent().Listed.Offset >= f.At.To }
@@ -77,7 +77,12 @@ func DoubtOldest(opt *model.Options, p *model.Partition) {
 }
 
 // isDeletingOldest reports whether Kafka has renamed the segment before the first one, which it does to delete or replace it.
-func isDeletingOldest(c *model.Copy) bool {
+// The cleaner has put a new segment under that name by the time at which only the .deleted files are left.
+func isDeletingOldest(p *model.Partition, c *model.Copy) bool {
 	first := c.Log.Segments[0].BaseOffset
-	return slices.ContainsFunc(c.Log.Partition.Segments, func(s *logdir.Segment) bool { return s.Suffix != logdir.NoSuffix && s.BaseOffset < first })
+	neverDeletes := p.OnlyCompacts() && len(p.PolicyChanges()) == 1 && !c.Activity().IsAssumedToServe()
+	return slices.ContainsFunc(c.Log.Partition.Segments, func(s *logdir.Segment) bool {
+		isReplaced := neverDeletes && s.Suffix == logdir.Deleted
+		return s.Suffix != logdir.NoSuffix && s.BaseOffset < first && !isReplaced
+	})
 }

@@ -56,6 +56,9 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		if c.IsMissing() { // it has no file that could be repaired
 			own = check.Offsets(c.Log, s)
 		}
+		if p.IsEmptyLeftover() {
+			own = excuseLeftover(own)
+		}
 		reportRemovedFromCompacted(p, c, own)
 		markExceptions(c, s, load, own)
 		if !inc.Options.FilesOnly {
@@ -224,7 +227,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
-	if c.State == replica.Stray && live == nil && isAssigned(p, c) && c.Log.Bytes > 0 && !inc.Options.FilesOnly && !replicaAbsent(p) && reachesFurthest(p, end) {
+	if c.State == replica.Stray && live == nil && isAssigned(p, c) && c.Log.Bytes > 0 && !inc.Options.FilesOnly && !p.AbsentReplicas().LacksDisk() && reachesFurthest(p, end) {
 		advice := "Do not delete this directory. Save its records with kafsck export --stray."
 		if len(p.Live()) == 0 { // otherwise clients may have written other records at these offsets
 			advice += " To serve them again, rename each -stray directory of this partition to " + p.Name + " before you start any of its brokers."

@@ -31,7 +31,7 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 		switch m := belongs.Of(c.Broker.ID, c.Log.Partition); {
 		case m == broker.TopicGone:
 			doomed, why = append(doomed, c), "no topic in the cluster metadata has the topic id "+p.TopicID
-		case m == broker.Unassigned && c.Broker.Known && p.Ruling.Judged && len(p.Ruling.Eligible) > 0 && !replicaAbsent(p):
+		case m == broker.Unassigned && c.Broker.Known && p.Ruling.Judged && len(p.Ruling.Eligible) > 0 && !p.AbsentReplicas().LacksDisk():
 			doomed, why = append(doomed, c), "the cluster metadata assigns the partition to other brokers"
 		default:
 			kept = max(kept, c.Log.LogEndOffset)
@@ -56,12 +56,6 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 		addEvidence(p, describeCopy(c))
 	}
 	return true
-}
-
-// replicaAbsent reports whether the metadata assign the partition to a broker that is not among the inputs.
-func replicaAbsent(p *model.Partition) bool {
-	last := p.Metadata.Last()
-	return last != nil && model.LacksAnyOf(p.Cluster, last.Replicas)
 }
 
 // recordsOf counts the records of a copy. It returns 0 if they are not read in this run.
@@ -143,4 +137,15 @@ func holdsAll(ctx context.Context, p *model.Partition, live *logdir.Partition, c
 	}
 	missing, err := diff.Missing(diff.LogContent{Log: log}, c.Content(), c.Log.LogStartOffset, log.Sparse)
 	return err == nil && len(missing) == 0, err
+}
+
+// excuseLeftover makes a note of the missing topic id of a directory that has nothing to lose.
+func excuseLeftover(list []finding.Finding) []finding.Finding {
+	for f := range lists.Pointers(list) {
+		if f.Code == finding.PartitionMetadataMissing {
+			f.Severity = finding.Note
+			f.Next = "No action is needed. The directory has no records, and the cluster has no such topic."
+		}
+	}
+	return list
 }

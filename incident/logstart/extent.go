@@ -58,7 +58,7 @@ func (p partition) judgeExtent(c *model.Copy) (x extent.Extent) {
 		x.Effect = extent.InDoubt
 	}
 	// A running broker still has the new log start, and passes it on if it leads.
-	isUndoneByStart := x.Effect == extent.InDoubt && !assumed.IsLineLost && !slices.ContainsFunc(p.ReadableLive(), (*model.Copy).MayBeRunning)
+	isUndoneByStart := x.Effect == extent.InDoubt && !assumed.IsLineLost && !slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Activity().IsAssumedToServe() })
 	isUndone := x.Latest.IsPossible() && x.Effect == extent.Readable
 	x.NeedsDeletedEpochs = (isUndoneByStart || isUndone) && x.Remote.IsProved() && !x.HasRemotePart()
 	switch {

@@ -31,7 +31,7 @@ func LaterStartOf(of *model.Partition, c *model.Copy, isPersistent bool) (offset
 			continue
 		}
 		isInStep := p.wasInStep(other, c, start)
-		if c.MayBeRunning() {
+		if c.Activity().IsAssumedToServe() {
 			isInStep = (isPersistent || x.Remote.IsProved()) && p.isReadAfter(other, c)
 		}
 		isBetter := holder == nil || other == p.Ruling.LeaderCopy
@@ -71,7 +71,7 @@ func (p partition) servesBelow(holder, c *model.Copy, start int64) bool {
 	hasRecords := x.HasRemotePart() || (len(holder.Log.Lineage) > 0 && holder.Log.Lineage[0].From < start)
 	forgetsDeletion := x.IsLineLost && x.Latest.IsPossible() // that has a finding and a repair of its own
 	isSound := !forgetsDeletion && !x.IsLineWrong() && !holder.Log.Partition.IsLoose()
-	reaches := x.End >= c.Log.LogEndOffset || (c.MayBeRunning() && x.End >= start)
+	reaches := x.End >= c.Log.LogEndOffset || (c.Activity().IsAssumedToServe() && x.End >= start)
 	leader := p.Ruling.LeaderCopy
 	isForked := holder.Log.DivergesFrom(c.Log) || (leader != nil && holder.Log.DivergesFrom(leader.Log))
 	return hasRecords && isSound && reaches && !isForked
@@ -81,7 +81,7 @@ func (p partition) servesBelow(holder, c *model.Copy, start int64) bool {
 // leader-epoch-checkpoint. leader may be nil.
 func (p partition) isReadAfter(leader, follower *model.Copy) bool {
 	leads := leader != nil && leader == p.Ruling.LeaderCopy && !p.Ruling.Guess
-	if !leads || leader == follower || !leader.MayBeRunning() {
+	if !leads || leader == follower || !leader.Activity().IsAssumedToServe() {
 		return false
 	}
 	written := follower.TimeOf(follower.Log.Partition.EpochsFile)
@@ -171,8 +171,7 @@ func (p partition) mayBeByRetention(holder *model.Copy, start int64) bool {
 	}
 	last := p.Metadata.Last()
 	live := p.ReadableLive()
-	lacksReplica := last != nil && len(live) < len(last.Replicas)
-	if !lacksReplica && !slices.ContainsFunc(live, beginsSegment) {
+	if !p.AbsentReplicas().Any() && !slices.ContainsFunc(live, beginsSegment) {
 		return false
 	}
 	if last == nil || p.Stale {

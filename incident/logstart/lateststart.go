@@ -71,7 +71,7 @@ func (p partition) latestDeletion(c *model.Copy, x *extent.Extent) (extent.Claim
 	case !claim.IsPossible() || isUndone:
 		return claim, extent.Readable
 	case x.IsLineLost || p.wasCutBeforeRestart(c):
-	case claim.IsProved() && c.IsRunning():
+	case claim.IsProved() && c.Activity().Serves():
 		return claim, extent.Hidden
 	}
 	return claim, extent.InDoubt
@@ -444,7 +444,7 @@ func isNewerThanItsTime(c *model.Copy) bool {
 	first, found := model.FirstEntry(c)
 	written := c.TimeOf(c.Log.Partition.EpochsFile)
 	isDeletion := found && first.StartOffset > model.LocalStart(c)
-	if !isDeletion || written.IsZero() || !c.MayBeRunning() {
+	if !isDeletion || written.IsZero() || !c.Activity().IsAssumedToServe() {
 		return false
 	}
 	return newestBelowMs(c, first.StartOffset) > written.Add(model.CopySlack).UnixMilli()

@@ -21,7 +21,7 @@ func (p partition) isEmptiedByStart(c *model.Copy) bool {
 	if !hasWatermarks || !dir.RecoveryPoints.ListsNoLog() || !dir.LogStarts.ListsNoLog() {
 		return false
 	}
-	return dir.CleanShutdown || (!p.hasJustGotFirstLogs(c) && !c.IsRunning())
+	return dir.CleanShutdown || (!p.hasJustGotFirstLogs(c) && !c.Activity().Serves())
 }
 
 // hasJustGotFirstLogs reports whether the checkpoints of a copy's broker may be from before it had any log.
@@ -59,7 +59,7 @@ func (p partition) lacksTieredLine(c *model.Copy, x extent.Extent) bool {
 		return false
 	}
 	tiering := lists.LastOrNil(model.SettingChanges(p.Cluster.State, p.Metadata.Topic, clusterstate.RemoteStorageEnable))
-	return !c.MayBeRunning() || (tiering != nil && c.TimeOf(line.File).Add(-model.ClockMargin).UnixMilli() > tiering.TimeMs)
+	return !c.Activity().IsAssumedToServe() || (tiering != nil && c.TimeOf(line.File).Add(-model.ClockMargin).UnixMilli() > tiering.TimeMs)
 }
 
 // unlistedDeletion returns a deletion that a well-formed log-start-offset-checkpoint lacks, although it was written later than
@@ -111,8 +111,8 @@ func (p partition) keepsSegmentBelow(c *model.Copy, entry int64) bool {
 func leftLine(c *model.Copy) int64 {
 	dir := c.Log.Partition
 	_, hasLine := lineOf(c)
-	isRunning := dir.LogDir.InUse() || c.Hot()
-	if c.State != replica.Live || hasLine || isRunning || dir.LogDir.Broker == nil {
+	mayRewrite := c.Activity().Runs() || c.Hot()
+	if c.State != replica.Live || hasLine || mayRewrite || dir.LogDir.Broker == nil {
 		return 0
 	}
 	for _, disk := range dir.LogDir.Broker.Dirs {
@@ -178,7 +178,7 @@ func isLineLost(c *model.Copy) bool {
 	case file.Malformed != nil || hasLostDigits(c):
 		return true
 	}
-	return file.File.Size == 0 && !(c.MayBeRunning() && isLineLagging(c))
+	return file.File.Size == 0 && !(c.Activity().IsAssumedToServe() && isLineLagging(c))
 }
 
 // hasLostDigits reports whether log-start-offset-checkpoint ends within a copy's line, and the epoch file begins later.

@@ -32,7 +32,7 @@ func (p partition) doubtLine(c *model.Copy, line int64) (claim extent.Claim, isD
 		return claim, true
 	}
 	// Otherwise a deletion may have come while the files were copied.
-	isInOrder := isLineLagging(c) || !c.MayBeRunning()
+	isInOrder := isLineLagging(c) || !c.Activity().IsAssumedToServe()
 	return claim, isInOrder && p.isServedElsewhere(c, line, hidden)
 }
 

@@ -34,7 +34,7 @@ func UndoneDeletion(of *model.Partition, c *model.Copy) (offsets replica.Span, f
 // mayHaveUndone reports whether the first entry of a copy's file can be a deletion that no repair and no leader brings back.
 func (p partition) mayHaveUndone(c *model.Copy, x extent.Extent, entry int64) bool {
 	if x.Remote.IsProved() {
-		return c.MayBeRunning() // a stopped log gets its epochs from a repair
+		return c.Activity().IsAssumedToServe() // a stopped log gets its epochs from a repair
 	}
 	isExcused := x.DeletedBelow() > x.Loaded && !x.IsLineLost && !x.IsLineWrong()
 	if !isExcused || p.isRepartition() { // Kafka Streams repeats its deletions
@@ -55,7 +55,7 @@ func (p partition) mayHaveUndone(c *model.Copy, x extent.Extent, entry int64) bo
 // earlier leader.
 func (p partition) leadsWithout(follower *model.Copy, start int64) bool {
 	leader := p.Ruling.LeaderCopy
-	return p.isReadAfter(leader, follower) && follower.MayBeRunning() && p.latestStartOf(leader) < start
+	return p.isReadAfter(leader, follower) && follower.Activity().IsAssumedToServe() && p.latestStartOf(leader) < start
 }
 
 // wasCutBeforeRestart reports whether a copy's leader-epoch-checkpoint was last written when its broker took over a partition

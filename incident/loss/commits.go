@@ -13,7 +13,6 @@ import (
 	"kafsck/incident/topics"
 	"kafsck/internal/lists"
 	"kafsck/replica"
-	"kafsck/replica/copywindow"
 )
 
 // farBeyond limits how far a plausible commit lies past all other known offsets, since brokers accept any
@@ -324,7 +323,7 @@ func copiedAfter(c *model.Copy, ms int64) bool {
 // isNewerThanCommit reports whether a log was surely copied after a commit. That needs no clock if the commit is from the
 // same disk of a stopped node, whose metadata may end before it.
 func isNewerThanCommit(p *model.Partition, c *model.Copy, commit *topics.Commit) bool {
-	isSameStoppedDisk := commit.Broker == c.Broker && c.Disk.Window.State == copywindow.Stopped
+	isSameStoppedDisk := commit.Broker == c.Broker && c.Activity().LooksStopped
 	return copiedAfter(c, commit.CommitMs) || (isSameStoppedDisk && isOnlyReplica(p, c.Broker.ID))
 }
 

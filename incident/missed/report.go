@@ -10,7 +10,6 @@ import (
 	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
-	"kafsck/replica/copywindow"
 )
 
 // Report adds a divergence for each replica in p.Missed, and finds the replica from which the holders can fetch the
@@ -113,7 +112,7 @@ func isFit(p *model.Partition, c *model.Copy) bool {
 		return a.Kind != anomaly.ZeroTail || !isLast || c.Log.EndsBelowHighWatermark()
 	}
 	isDamaged := lacksRecords || (slices.ContainsFunc(c.Log.Damage(true), isDamage) && !c.Hot())
-	isStopped := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped
+	isStopped := c.Disk != nil && c.Activity().LooksStopped
 	return !c.HasMissed && !isDamaged && !isStopped
 }
 

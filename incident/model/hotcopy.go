@@ -68,6 +68,8 @@ type Disk struct {
 	Newest   time.Time  // the latest plausible modification time of the node's files, or zero
 	Window   copywindow.Window
 	Activity activity.Value
+	// AwaitsQuorum is set if the node has crashed and was started again, and no controller could record either.
+	AwaitsQuorum bool
 	// End is a function because it has to read the metadata of an earlier copy.
 	End func() copywindow.End `cbor:"-" json:"-"`
 }
@@ -90,18 +92,13 @@ func (c *Copy) Hot() bool { return c.Disk != nil && c.Disk.Window.Hot() }
 // SeemsHot is Hot, and also covers a partition's folder that was copied without the other files of its broker. The only
 // sign of running brokers is then that the replicas have one history, and end at different offsets.
 func (p *Partition) SeemsHot(c *Copy) bool {
-	if c.Hot() || !c.Log.Partition.IsLoose() || c.ConfirmedDown() {
+	if c.Hot() || !c.Log.Partition.IsLoose() || c.Activity().IsStatedDown() {
 		return c.Hot()
 	}
 	live := p.ReadableLive()
 	endsElsewhere := func(other *Copy) bool { return other.Log.LogEndOffset != c.Log.LogEndOffset }
 	diverges := func(other *Copy) bool { return other.Log.DivergesFrom(c.Log) }
 	return slices.ContainsFunc(live, endsElsewhere) && !slices.ContainsFunc(live, diverges)
-}
-
-// ConfirmedDown reports whether the operator or the lock says that the broker of the copy was down.
-func (c *Copy) ConfirmedDown() bool {
-	return c.Disk != nil && c.Disk.Window.Confirmed && c.Disk.Window.State == copywindow.Stopped
 }
 
 // LogEnd says why a copied log ends below offsets that other files mention.

@@ -43,6 +43,8 @@ type Options struct {
 	Acks                  *commitment.AckLog
 	// Stopped says that all brokers were down when they were copied, which their files cannot always show.
 	Stopped bool
+	// IsDownAssumed is set if a repair has filled Down, and not the operator.
+	IsDownAssumed bool
 	// StoppedUnlessProved is like Stopped, but yields to proof that a broker was running.
 	StoppedUnlessProved bool
 	// Running are the brokers that the operator says were running.

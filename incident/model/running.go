@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/incident/activity"
 	"kafsck/incident/finding"
-	"kafsck/replica/copywindow"
 )
 
 // RunningAndSound reports whether a replica was copied from a running broker and has no finding of severity damage
@@ -28,9 +28,10 @@ func InSync(p *Partition, c *Copy) bool {
 	})
 }
 
-// IsRunning reports whether the operator, the lock or the metadata say that the copy's broker was running.
-func (c *Copy) IsRunning() bool {
-	return c.MayBeRunning() && (c.Disk.Window.State == copywindow.Running || c.Disk.Window.Confirmed)
+// Activity says whether the broker of a copy ran. A log that has no disk, such as one that a leader has sent, is at rest.
+func (c *Copy) Activity() activity.Value {
+	if c.Disk == nil {
+		return activity.AtRest
+	}
+	return c.Disk.Activity
 }
-
-func (c *Copy) MayBeRunning() bool { return c.Disk != nil && c.Disk.Window.State != copywindow.Stopped }

@@ -5,7 +5,6 @@ import (
 
 	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/replica/copywindow"
 )
 
 // MayHaveCrashed returns the brokers that may have lost power together with a replica whose log ends below its own high
@@ -18,16 +17,15 @@ func (p *Partition) MayHaveCrashed() (brokers []BrokerRef) {
 	}
 	cl := p.Cluster
 	for _, b := range cl.Brokers {
-		w := cl.Disks[b].Window
+		v := cl.Disks[b].Activity
 		ref := cl.BrokerRefs[b]
-		isRunning := w.State == copywindow.Running || w.Confirmed || copywindow.SeenRunning(b)
 		isOnlyShort := len(short) == 1 && short[0].Broker == ref
 		switch {
-		case w.Confirmed && w.State == copywindow.Stopped:
+		case v.IsStatedDown():
 			return nil // the operator has named the brokers that were down
-		case isRunning && b.HasPartitions() && p.mayBeInSync(ref):
+		case v.Runs() && b.HasPartitions() && p.mayBeInSync(ref):
 			return nil
-		case isRunning || w.State == copywindow.Stopped:
+		case !v.IsAssumed():
 		case b.HasPartitions() && ref.Known && !isOnlyShort:
 			brokers = append(brokers, ref)
 		}
@@ -75,7 +73,7 @@ func (d *Disk) outlasts(other *Disk) bool {
 // showsWhoRan reports whether a broker is proved to have been running, or the operator has stated who was.
 func (cl *Cluster) showsWhoRan() bool {
 	return cl.Survey != nil || slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
-		w := cl.Disks[b].Window
-		return b.HasPartitions() && (w.State == copywindow.Running || w.Confirmed || copywindow.SeenRunning(b))
+		v := cl.Disks[b].Activity
+		return b.HasPartitions() && (v.Runs() || v.IsStatedDown())
 	})
 }

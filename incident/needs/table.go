@@ -134,6 +134,7 @@ var table = map[finding.Code]row{
 	finding.ClusterIDMismatch:                    decision,
 	finding.CheckpointNotAFile:                   decision,
 	finding.FileUnreadable:                       decision,
+	finding.RemovedSegmentsOpen:                  decisionIfDamage,
 	finding.DiskFull:                             decisionIfDamage,
 	finding.StartUnsafe:                          decision,
 	finding.JournalReadOffset:                    decision,

@@ -52,7 +52,7 @@ func ExpiringCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) 
 	for _, c := range p.ReadableLive() {
 		dir, settings, last := p.DirOf(c), p.Config().OnBroker(c.Broker.ID).LogSettings(p.Compacted()), p.Metadata.Last()
 		switch {
-		case dir == nil, dir.LogDir.Live, c.Hot(), c.Log.LogStartOffset >= c.Log.LogEndOffset:
+		case dir == nil, c.Activity().IsLocked(), c.Activity().IsAssumedToServe(), c.Log.LogStartOffset >= c.Log.LogEndOffset:
 			continue
 		case last != nil && c.Broker.Known && !slices.Contains(last.Replicas, c.Broker.ID):
 			continue // the broker does not serve this directory

@@ -8,7 +8,6 @@ import (
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
-	"kafsck/replica/copywindow"
 )
 
 // ElectionPlan is one order of stops, settings, starts and elections for all partitions of a cluster. They are planned
@@ -172,7 +171,7 @@ func mayBeUp(cl *model.Cluster, id int32) bool {
 
 func looksStopped(cl *model.Cluster, id int32) bool {
 	d := cl.Disks[cl.Broker(id)]
-	return d != nil && d.Window.State == copywindow.Stopped
+	return d != nil && d.Activity.LooksStopped
 }
 
 // isVoterDown reports whether a controller is down. A dedicated one is assumed to run unless its disk is dead.

@@ -56,8 +56,7 @@ func Open(inc *model.Inputs) {
 		agreement.FindFormerIDs(cl)
 		findWindows(inc, cl)
 		for _, b := range cl.Earlier {
-			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}, Activity: activity.Value{State: activity.Down, LooksStopped: true},
-				End: sync.OnceValue(func() copywindow.End { return endOfEarlier(b) })}
+			cl.Disks[b] = &model.Disk{Window: copywindow.Window{Timing: cl.Timing}, Activity: activity.AtRest, End: sync.OnceValue(func() copywindow.End { return endOfEarlier(b) })}
 			cl.BrokerRefs[b] = cl.BrokerRefs[b.Later]
 		}
 		quorum.FindRefetching(inc, cl)
@@ -89,6 +88,7 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	for i, w := range copywindow.Find(nodes, cl.State) {
 		b := cl.Brokers[i]
 		w.Times = nodes[i].Times
+		cl.Disks[b].AwaitsQuorum = copywindow.HasUnrecordedRestart(nodes[i], cl.State)
 		w = withStatements(w, cl, b, inc.Options)
 		w.Timing = cl.Timing
 		SetWindow(cl, b, w)
@@ -113,6 +113,9 @@ func withStatements(w copywindow.Window, cl *model.Cluster, b *logdir.Broker, o 
 			newest := w.Times.Newest.UnixMilli()
 			w = copywindow.Window{State: copywindow.Consistent, FromMs: newest, ToMs: newest, Times: w.Times}
 		}
+		if serves && w.Hot() && !cl.Disks[b].AwaitsQuorum {
+			w.State = copywindow.Running
+		}
 		w.Confirmed = w.State != copywindow.Stopped
 	case named(o.Running) && w.State == copywindow.Consistent:
 		w.Confirmed = true
@@ -121,7 +124,7 @@ func withStatements(w copywindow.Window, cl *model.Cluster, b *logdir.Broker, o 
 		return copywindow.Window{State: copywindow.Running, FromMs: cmp.Or(w.FromMs, newest), ToMs: cmp.Or(w.ToMs, newest), Why: "--running says so",
 			Confirmed: true, IsDisputed: w.State == copywindow.Stopped, Times: w.Times}
 	case o.Stopped, named(o.Down):
-		return copywindow.Window{LostPower: o.Stopped || w.LostPower, Confirmed: true, Times: w.Times}
+		return copywindow.Window{LostPower: o.Stopped || w.LostPower, Confirmed: true, MayHaveRun: o.IsDownAssumed && w.State != copywindow.Stopped, Times: w.Times}
 	case o.StoppedUnlessProved && !proved:
 		return copywindow.Window{LostPower: true, Times: w.Times}
 	}

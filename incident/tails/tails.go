@@ -11,7 +11,6 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/spans"
 	"kafsck/replica"
-	"kafsck/replica/copywindow"
 )
 
 // Extension says which records must be appended to the shorter replicas of a partition to make all
@@ -76,8 +75,7 @@ func Of(p *model.Partition) *Extension {
 // returns nil unless all replicas are stopped and can take them.
 func OfStopped(p *model.Partition) *Extension {
 	isRunning := func(c *model.Copy) bool {
-		isDown := c.ConfirmedDown() || (c.Disk != nil && c.Disk.Window.State == copywindow.Stopped)
-		return !isDown || c.Log.Partition.LogDir.InUse()
+		return c.Activity().IsAssumedToServe() || c.Log.Partition.LogDir.InUse()
 	}
 	if slices.ContainsFunc(p.ReadableLive(), isRunning) {
 		return nil
@@ -225,7 +223,7 @@ func Running(p *model.Partition) []*model.Copy {
 	crash := p.PendingCrash()
 	return slices.DeleteFunc(p.ReadableLive(), func(c *model.Copy) bool {
 		registered := crash != nil && crash.Recorded && c.Broker.Known && unfenced(p.Cluster, c.Broker.ID)
-		return c.ConfirmedDown() || !registered && !c.Log.Partition.LogDir.InUse()
+		return c.Activity().IsStatedDown() || !registered && !c.Log.Partition.LogDir.InUse()
 	})
 }
 

@@ -288,10 +288,11 @@ func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 		}
 	}
 	branch, exact, branched := c.branchPoint(l, p, m.Epoch)
+	isAfterEnd := reach > m.LogEnd && m.From < 0
 	switch {
-	case reach > m.LogEnd && m.From < 0 && l.Hot() && l.End == model.EndGrowing:
-		m.Kind, m.Lag = InLog, -1 // the log was copied before the commit
-	case reach > m.LogEnd && m.From < 0 && l.Hot() && l.End == model.EndUncertain:
+	case isAfterEnd && (l.End == model.EndGrowing || (l.End == model.EndUncertain && !l.Hot())):
+		m.Kind, m.Lag = InLog, -1 // the log was copied before the commit, or the verdict assumes that too
+	case isAfterEnd && l.End == model.EndUncertain:
 		m.Kind, m.Lag, m.Why = MeetingUnknown, -1, "the log may have been copied before the group committed this position"
 	case reach > m.LogEnd:
 		m.Kind, m.Lag = BeyondEnd, -1

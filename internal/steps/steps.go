@@ -17,6 +17,7 @@ type Kind string
 // The kinds, in the order in which an incident needs them.
 const (
 	KeepStopped     Kind = "keep-stopped" // the brokers must not start before a start step
+	KeepRunning     Kind = "keep-running" // the brokers must not stop before a stop step
 	AddInput        Kind = "add-input"    // give kafsck more evidence, and run it again
 	Setting         Kind = "setting"      // change the cluster's configuration
 	Keep            Kind = "keep"         // put the evidence, and the records that some replica lacks, into the incident's folder
@@ -149,7 +150,7 @@ func (l List) Decisions() []decision.Start {
 
 // Next returns the index of the first step that asks for an action, or -1.
 func (l List) Next() int {
-	return slices.IndexFunc(l, func(s Step) bool { return s.Kind != KeepStopped && !s.IsPremise })
+	return slices.IndexFunc(l, func(s Step) bool { return s.Kind != KeepStopped && s.Kind != KeepRunning && !s.IsPremise })
 }
 
 // Doubt returns the first open question of the steps, or "".

@@ -4,56 +4,86 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
+
+	"kafsck/internal/lists"
+	"kafsck/logdir"
 )
 
 // checkpointWait is a little longer than a running broker takes to write its high watermarks again
-// (replica.high.watermark.checkpoint.interval.ms).
+// (replica.high.watermark.checkpoint.interval.ms). Its metadata log grows twice a second.
 const checkpointWait = 6 * time.Second
 
-// maxClockSkew is how far the clock of a file server may be ahead. A later time is not that of a write.
-const maxClockSkew = time.Minute
+// watchedAge is how far the last write may lie from the present for a directory to be watched. It allows for a long pause of the
+// broker, and for a file server whose clock cannot be read.
+const watchedAge = time.Minute
 
-// refuseIfWritten notices a broker whose lock this machine cannot see, as on NFS. It waits only while a checkpoint is so new
-// that its broker may be about to write the next one.
+// refuseIfWritten notices a node whose lock this machine cannot see, as on NFS. A broker that waits for its controller writes
+// nothing, and is not noticed.
 func (x *run) refuseIfWritten(ctx context.Context, dirs []string) error {
 	if x.opt.Wait == nil {
 		return nil
 	}
-	before := map[string]time.Time{}
-	var wait time.Duration
+	before := map[string][]lastWrite{}
+	mustWait := false
 	for _, dir := range dirs {
 		if isClean, _ := exists(filepath.Join(dir, cleanMarker)); isClean {
 			continue
 		}
-		before[dir] = checkpointedAt(dir)
-		if age := time.Since(before[dir]); age > -maxClockSkew {
-			wait = max(wait, checkpointWait-age)
-		}
+		before[dir] = lastWrites(dir)
+		now := presentIn(dir)
+		mustWait = mustWait || slices.ContainsFunc(before[dir], func(w lastWrite) bool { return now.Sub(time.Unix(0, w.ns)).Abs() < watchedAge })
 	}
-	if wait > 0 {
-		x.opt.Wait(ctx, min(wait, checkpointWait))
+	if mustWait {
+		x.opt.Wait(ctx, checkpointWait)
 	}
 	for _, dir := range dirs {
-		if at, isWatched := before[dir]; isWatched && !checkpointedAt(dir).Equal(at) {
-			return refused("%s: a running broker writes to this directory, although this machine does not see its lock; nothing was changed. Run this again once it is down", dir)
+		if writes, isWatched := before[dir]; isWatched && !slices.Equal(lastWrites(dir), writes) {
+			return refused("%s: a running node writes to this directory, although this machine does not see its lock; nothing was changed. Run this again once it is down", dir)
 		}
 	}
 	return ctx.Err()
 }
 
-// checkpointedAt returns when the high watermarks of a log directory were written, or the zero time.
-func checkpointedAt(dir string) time.Time {
-	// NFS answers a stat from its cache, but asks the server when a file is opened.
-	f, err := os.OpenFile(filepath.Join(dir, watermarkFile), os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return time.Time{}
+// lastWrite is the modification time and the size of a file.
+type lastWrite struct{ ns, size int64 }
+
+// lastWrites describes the files that a running node keeps writing. A controller has no high watermarks, and a broker writes them
+// only once it has loaded its logs.
+func lastWrites(dir string) (list []lastWrite) {
+	files := []string{filepath.Join(dir, watermarkFile)}
+	entries, _ := os.ReadDir(filepath.Join(dir, logdir.MetadataDir)) // most directories have none
+	if segments := lists.Filter(entries, func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), ".log") }); len(segments) > 0 {
+		files = append(files, filepath.Join(dir, logdir.MetadataDir, lists.Last(segments).Name()))
 	}
+	for _, name := range files {
+		// NFS answers a stat from its cache, but asks the server when a file is opened.
+		f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+		if err != nil {
+			continue
+		}
+		if info, err := f.Stat(); err == nil {
+			list = append(list, lastWrite{info.ModTime().UnixNano(), info.Size()})
+		}
+		f.Close()
+	}
+	return list
+}
+
+// presentIn returns the time by the clock of a directory's file server. If no file can be created there, it is this machine's.
+func presentIn(dir string) time.Time {
+	f, err := os.CreateTemp(dir, ".kafsck-clock-*.tmp")
+	if err != nil {
+		return time.Now()
+	}
+	defer os.Remove(f.Name())
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return time.Time{}
+		return time.Now()
 	}
 	return info.ModTime()
 }

@@ -194,10 +194,7 @@ func (s sample) window() Window {
 	var written, short []int64
 	var checkpointMs int64
 	for _, t := range s.tails {
-		ms := t.TimeMs
-		if modified := s.Times.Of(t.segment.Log); w.fileTimes && !modified.IsZero() {
-			ms = min(ms, modified.UnixMilli()) // a producer's clock may be ahead
-		}
+		ms := w.NoLaterThan(t.segment.Log, t.TimeMs) // a producer's clock may be ahead
 		written = append(written, ms)
 		watermark := t.dir.HighWatermark()
 		if watermark.IsListed() && w.fileTimes {

@@ -49,6 +49,8 @@ type Window struct {
 	Confirmed bool
 	// IsDisputed marks a broker that the operator has stated to be running, although the inputs show it as stopped.
 	IsDisputed bool
+	// MayHaveRun marks a broker that is only taken to be down, although its files could be those of a running one.
+	MayHaveRun bool
 	Times      FileTimes
 	Timing     clusterstate.Timing
 
@@ -78,6 +80,14 @@ func (w Window) MayBeLater(ms int64) bool {
 // WrittenAfter reports whether file times prove that a was modified after b.
 func (w Window) WrittenAfter(a, b *logdir.File) bool {
 	return w.fileTimes && w.Times.after(a, b, slack*time.Millisecond)
+}
+
+// NoLaterThan lowers the timestamp of a record to the time of its file, if the copy has kept that.
+func (w Window) NoLaterThan(f *logdir.File, ms int64) int64 {
+	if modified := w.Times.Of(f); w.fileTimes && !modified.IsZero() {
+		return min(ms, modified.UnixMilli())
+	}
+	return ms
 }
 
 func (w *Window) include(ms int64) {

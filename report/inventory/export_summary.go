@@ -62,7 +62,7 @@ func (e *Export) AddLosses(p *model.Partition) {
 	if awaitsLeader(p) && len(verdict.Parts(p)) == 0 {
 		e.totals.waiting.Add(p.Topic)
 	}
-	e.Scope.Add(p, verdict.AbsentBrokers(p))
+	e.Scope.Add(p, p.AbsentReplicas().NotGiven)
 }
 
 // AddLostRecord counts a lost record that was written.

@@ -3,9 +3,7 @@ package closing
 import (
 	"math"
 	"slices"
-	"strings"
 
-	"kafsck/broker/clusterstate"
 	"kafsck/diff"
 	"kafsck/format/bundle"
 	"kafsck/incident/cleaning"
@@ -28,7 +26,7 @@ func (a *account) findRemoved(sources []*model.Copy) {
 	if in := l.Partition.Collected; in != nil && in.OlderSegments > 0 {
 		return // the bundle leaves out the first segments
 	}
-	if onlyCompacts(a.old) && onlyCompacts(a.now) {
+	if a.old.OnlyCompacts() && a.now.OnlyCompacts() {
 		var oldStart int64
 		for _, c := range a.old.Directories() {
 			oldStart = max(oldStart, c.Log.LogStartOffset)
@@ -85,10 +83,6 @@ func (a *account) expiredIn(x keep.Piece) int64 {
 		return min(a.expiredBelow, newer[0].From)
 	}
 	return a.expiredBelow
-}
-
-func onlyCompacts(p *model.Partition) bool {
-	return p.Compacted() && !strings.Contains(p.Config().Get(clusterstate.CleanupPolicy).Value, "delete")
 }
 
 // vanishedSegments returns the offsets of the segments in the middle of the leader's earlier log of which no batch is

@@ -14,7 +14,6 @@ import (
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/replica"
-	"kafsck/replica/copywindow"
 )
 
 // DefaultLimit is the size in bytes above which the operator has to choose what is kept.
@@ -159,7 +158,7 @@ func survivorsOf(p *model.Partition) (list []Holding, leader *model.Copy) {
 	serves := last != nil && !p.Stale && p.PendingCrash() == nil
 	for _, c := range live {
 		h := afterStart(p, c)
-		runs := c.Disk != nil && c.Disk.Window.State != copywindow.Stopped && !c.Disk.Window.IsDisputed
+		runs := c.Activity().IsAssumedToServe() && !c.Disk.Window.IsDisputed
 		if serves && runs && c.Broker.ID == last.Leader {
 			h.Add(last.LeaderEpoch, 0, math.MaxInt64) // a follower may have been copied later
 			// The leader may have fetched more of its last epoch since the copy, unless it was elected from outside the ISR.

@@ -57,7 +57,7 @@ func rowOf(cl *model.Cluster, b *logdir.Broker) Node {
 	isInMetadata := b.IDKnown && cl.State != nil && cl.State.Brokers[b.ID] != nil
 	n.IsFenced = isInMetadata && !n.IsRegistered
 	n.wasSeenRunning = copywindow.SeenRunning(b)
-	n.AwaitsQuorum = copywindow.HasUnrecordedRestart(copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata}, cl.State)
+	n.AwaitsQuorum = cl.Disks[b].AwaitsQuorum
 	return n
 }
 
@@ -103,8 +103,11 @@ func (t Table) Where(is func(Node) bool) (list []model.BrokerRef) {
 
 // IsProvedRunning reports whether something shows that a node was running, and not just that nothing stopped it.
 func (t Table) IsProvedRunning(b model.BrokerRef) bool {
-	return slices.Contains(t.Where(Node.Runs), b)
+	return slices.Contains(t.Where(func(n Node) bool { return n.State == activity.Running && n.Runs() }), b)
 }
+
+// Runs is activity.Value.Runs for one broker.
+func (t Table) Runs(b model.BrokerRef) bool { return slices.Contains(t.Where(Node.Runs), b) }
 
 // SeemsToServe is like IsProvedRunning, but includes a hot copy, and leaves out a process that has not registered.
 func (t Table) SeemsToServe(b model.BrokerRef) bool {

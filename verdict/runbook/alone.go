@@ -62,7 +62,7 @@ func (r *runbook) repairAlone() (ends bool) {
 	r.toStart = r.Case.Seen.Brokers
 	r.wait = verdict.Wait{}
 	r.isOnOneMachine = true
-	if r.isRunning(b) {
+	if r.Nodes.Runs(b) {
 		if r.holdStop() {
 			return true
 		}

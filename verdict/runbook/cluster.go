@@ -270,7 +270,7 @@ func (r *facts) repairsWithCluster(b model.BrokerRef) bool {
 	hasMove := len(entriesOf(movable))+len(j.MovableMetadata()) > 0
 	hasMarker := r.Metadata.OneDisk.RegistersAsClean && j.EmptiesMarker(movable)
 	needsWork := hasMove || hasMarker || r.obstacles().Has(decision.Repair)
-	return r.isRunning(b) || needsWork
+	return r.Nodes.Runs(b) || needsWork
 }
 
 func (r *runbook) repairWithCluster(b model.BrokerRef) {
@@ -278,7 +278,7 @@ func (r *runbook) repairWithCluster(b model.BrokerRef) {
 	s.GoOn("It shows one plan, and asks before it repairs a file or moves a log aside.").GoOn(r.skipWarning())
 	s.Command = r.goOn("repair")
 	// The stop moves the checkpoints, so another quick run would read other parts, and could miss this damage.
-	if r.Case.Quick.Used && r.isRunning(b) && r.obstacles().Has(decision.Refetch) {
+	if r.Case.Quick.Used && r.Nodes.Runs(b) && r.obstacles().Has(decision.Refetch) {
 		s.Command = OnPaths(r.Paths...)("repair", append(r.laterFlags(false), r.progressFlags()...)...)
 	}
 	s.Continues = true

@@ -82,7 +82,10 @@ func With(s State, q Question) State {
 // Decide returns the answer to a verb's question.
 func Decide(s State, q Question) *Answer {
 	s = With(s, q)
-	list := stepsFor(s, q)
+	list := saveOpenSegments(s)
+	if list == nil {
+		list = withUnreadProcesses(s, stepsFor(s, q))
+	}
 	a := &Answer{Case: s.Case, Steps: list, StartWarning: StartWarning(s, list), ClusterOffer: OfferCluster(list, s.Commands)}
 	a.HasRejoined = len(list) == 0 && HasRejoined(s)
 	a.LeftOnDisk = newFacts(s).leftOnDisk()

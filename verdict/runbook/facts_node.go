@@ -91,7 +91,7 @@ func (r *facts) needsWayBack(b model.BrokerRef) bool {
 	// Whoever looks at a loss, or at a part of a broker, needs more inputs and not a start.
 	needsInputs := (r.showsLoss() && !r.Nodes.IsStopped(b)) || r.Metadata.OneDisk.IsPartial
 	isWanted := awaitsStart || asksForMetadata || !needsInputs
-	return r.isSick() || (isWanted && !r.isRunning(b))
+	return r.isSick() || (isWanted && !r.Nodes.Runs(b))
 }
 
 // isDownAfterCrash reports whether a crash leaves a doubt, and the node's own directories or the operator show that it is down.
@@ -122,15 +122,11 @@ func (r *facts) mayLackMarker() bool {
 func (r *facts) hasRejoined() bool {
 	hasNoFault := r.Case.Class() == verdict.OK && r.Case.Status()&verdict.Incomplete == 0
 	isIntact := r.Verb == "" && hasNoFault && !r.showsLoss()
-	if !isIntact || !r.isOneDisk() || !r.isRunning(r.Case.Seen.Brokers[0]) {
+	if !isIntact || !r.isOneDisk() || !r.Nodes.Runs(r.Case.Seen.Brokers[0]) {
 		return false
 	}
 	last := r.Metadata.OneDisk.LastStart()
 	return last.Intact > 0 && last.Truncated == 0
-}
-
-func (r *facts) isRunning(b model.BrokerRef) bool {
-	return r.Nodes.IsProvedRunning(b) || r.Nodes.HasProcess(b)
 }
 
 // hasPlainDirectoriesOf is hasPlainDirectories, but allows the statement that this broker is down.

@@ -36,6 +36,9 @@ func ForGroups(s State, blocked bool) steps.List {
 		r.list[0].Continues = len(s.Resets) == 0
 		return slices.Concat(r.keepStopped(true), r.list, s.Resets)
 	}
+	if len(s.Resets) == 0 {
+		return newRunbook(s).premise()
+	}
 	return s.Resets
 }
 

@@ -29,6 +29,8 @@ type InPlace struct {
 	WithOtherDisks string
 	// IsStatedDown is set if --down was given. A repair assumes that of any broker that does not hold its lock.
 	IsStatedDown bool
+	// AssumesRunning is set if there is nothing to repair, and the files could be those of a running node. No start is advised then.
+	AssumesRunning bool
 	// NamesEpochFiles is set if the PATHs are those files.
 	NamesEpochFiles bool
 	// WaitsToKeep is set if the operator has not allowed this run to keep the ends of the logs.
@@ -129,6 +131,9 @@ func (x *InPlace) mayChangeLogs() bool {
 	return next < 0 || (list[next].Kind == steps.Plan && !r.needsExtension())
 }
 
+// ChangesAny reports whether a plan changes the files of one of some nodes.
+func ChangesAny(p *plan.Plan, nodes []int32) bool { return lists.ContainsAny(ids(changedBy(p)), nodes) }
+
 // lowersWatermark reports whether a plan erases the evidence of a loss without a confirmation.
 func lowersWatermark(p *plan.Plan) bool {
 	return slices.ContainsFunc(p.Actions, func(a plan.Action) bool { return a.Committed != nil && !a.Confirm })
@@ -140,6 +145,14 @@ func (x *InPlace) Steps(waiting []*plan.Action) steps.List {
 	r := x.newRunbook()
 	if list := r.forOwnEmptyDisk(); list != nil {
 		return list
+	}
+	if list := saveOpenSegments(x.State); list != nil {
+		return list
+	}
+	if x.AssumesRunning && r.isIncident() {
+		return ToVerdict(x.Commands)
+	} else if x.AssumesRunning {
+		return r.premise()
 	}
 	r.toStart = verdict.Union(changedBy(r.Planned.Plan), r.Nodes.Stopped()...)
 	if len(r.Case.Seen.Brokers) == 1 && !r.Metadata.LoneCopy && !r.Metadata.Journal {

@@ -243,9 +243,12 @@ func (r *runbook) assumedRunning() []model.BrokerRef {
 	return lists.Filter(r.Unsure, r.staysUp)
 }
 
-// Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word
+// Warning returns the "DO NOT START" or "DO NOT STOP" warning for the first line of a verdict, and the brokers that it applies to. word
 // is empty if there is no warning.
 func Warning(list steps.List) (word, brokers string) {
+	if len(list) > 0 && list[0].Kind == steps.KeepRunning && list[0].Why != "" {
+		return doNotStop, narrate.Brokers(verdict.BrokerRefs(list[0].Brokers...)) + " yet: " + list[0].Why
+	}
 	keepsStopped := len(list) > 0 && list[0].Kind == steps.KeepStopped
 	if !keepsStopped || len(list[0].Brokers) == 0 || list[0].IfDown {
 		return "", ""

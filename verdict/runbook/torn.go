@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/words"
 	"kafsck/verdict/attempts"
 	"kafsck/verdict/narrate"
+	"kafsck/verdict/nodes"
 )
 
 // This file has the steps for records that a copy lacks, perhaps only because its broker was running.
@@ -53,12 +54,22 @@ func (r *runbook) askWhetherCrashed() {
 	who := narrate.Brokers(w.MayBeDown)
 	if w.IsOwnController {
 		s := r.add(steps.AddInput, "say whether it was down", w.MayBeDown, "The logs of %s were either cut by a crash or copied while running. If it was running, run this again on a snapshot of its volume.", who)
-		s.Instead = r.offerOutage("If it was down, keep it stopped, and run:")
+		s.Instead = append(r.offerRunning(), r.offerOutage("If it was down, keep it stopped, and run:")...)
 		return
 	}
 	what := words.If(w.HasZooKeeper, "new copies of the stopped brokers", words.If(w.ZooKeeper, zooKeeper, kraft)+", copied a minute after the logs,")
 	s := r.add(steps.AddInput, "add newer metadata", w.MayBeDown, "Add %s and run this again. The logs of %s were either cut by a crash or copied while running.", what, who)
-	s.Instead = r.offerOutage(ifClusterIsDown)
+	s.Instead = append(r.offerRunning(), r.offerOutage(ifClusterIsDown)...)
+}
+
+// offerRunning returns the choice to state that the brokers of an unknown state ran, which no short copy can show.
+func (r *facts) offerRunning() []steps.Alternative {
+	unsure := r.Nodes.Where(func(n nodes.Node) bool { return n.IsAssumed() && n.HasReplicas && n.Broker.Known && !n.HasProcess() })
+	if len(unsure) == 0 || r.Stopped {
+		return nil
+	}
+	text := "Or, if you know that " + narrate.Brokers(unsure) + " ran during the copy:"
+	return []steps.Alternative{r.alternative(text, task.Verdict, "--running", words.Join(ids(unsure), ","))}
 }
 
 // ifClusterIsDown is needed because a node that a service manager has restarted waits for the quorum, so that newer
@@ -88,11 +99,11 @@ func (r *runbook) settleTorn() (ends bool) {
 	}
 	s := r.add(steps.AddInput, "copy again", nil, "A copy of a running broker can lack records that were never lost. Take new copies, from stopped brokers or from snapshots of their volumes, and run this again.")
 	s.Task = &task.Collect{Continues: true}
-	s.Instead = r.offerOutage(ifClusterIsDown)
+	s.Instead = append(r.offerRunning(), r.offerOutage(ifClusterIsDown)...)
 	if r.Folder.isOnDisk() && slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning) {
 		s.Instead = r.offerOutage("If new copies keep showing this, it takes an outage. Stop all brokers, take new copies, and run:")
 	}
-	if unsure := lists.Without(r.Case.TornBrokers, r.isRunning); len(unsure) == 1 && len(r.Down) == 0 && !r.Stopped {
+	if unsure := lists.Without(r.Case.TornBrokers, r.Nodes.Runs); len(unsure) == 1 && len(r.Down) == 0 && !r.Stopped {
 		s.Brokers = ids(unsure)
 		s.Instead = append(s.Instead, r.alternative("Or, if only "+unsure[0].Label()+" was down:", task.Verdict, "--down", unsure[0].Name))
 	}

@@ -102,7 +102,7 @@ func (r *facts) ifDown(unsure []model.BrokerRef) []steps.Alternative {
 // lose power with the brokers, the files look like those of a running cluster whose followers lag.
 func (r *runbook) premise() (list steps.List) {
 	isAllClear := r.Case.Class() <= verdict.Warning && !r.Case.NotCompared() && r.Case.Closing == nil
-	claimsHealth := (r.Verb == "" || r.Verb == "loss") && !r.list.Has(steps.Keep) // a folder asks by itself
+	claimsHealth := slices.Contains([]string{"", "loss", "groups", "repair"}, r.Verb) && !r.list.Has(steps.Keep) // a folder asks by itself
 	claimsHealth = claimsHealth && r.list.Doubt() == ""
 	isShown := r.Stopped || len(r.toStart) > 0 || slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning)
 	if !isAllClear || !claimsHealth || isShown || r.IsForReport {
