@@ -15,6 +15,7 @@
 //	textfile       the encodings of text inputs
 //	archive        tar and zip archives, as read-only directories
 //	bundle         the file of kafsck collect
+//	mounts         where kafsck prestart has found a log directory at each start
 //	manifest       lists of SHA-256 sums
 //	incidentdir    the files in the folder of an incident
 //	restorecall    what kafsck-restore answers when kafsck calls it

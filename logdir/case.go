@@ -11,6 +11,7 @@ import (
 
 	"kafsck/format/bundle"
 	"kafsck/format/checkpoint"
+	"kafsck/format/mounts"
 	"kafsck/internal/rofs"
 )
 
@@ -236,6 +237,8 @@ type LogDir struct {
 	Live bool
 	// Process is nil unless Live is set.
 	Process *Process
+	// Mounts has the periods in which the directory is known to have stayed mounted under one kernel.
+	Mounts mounts.History
 
 	Partitions []*Partition // by topic, partition, state, name
 	Metadata   *Partition   // __cluster_metadata-0, nil absent; not in Partitions

@@ -8,7 +8,6 @@ import (
 
 	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
-	"kafsck/internal/words"
 )
 
 // Process is what the broker that runs on a log directory has open. Kafka closes a segment before it deletes it, so a removed one
@@ -54,12 +53,7 @@ func (d *discovery) withOpenSegments(ld *LogDir, f *folder) *folder {
 	}
 	var unsaved map[string]rofs.OpenFile
 	ld.Process, unsaved = examineProcess(ld, pid)
-	if len(unsaved) == 0 {
-		return f
-	}
-	if d.AsBroker {
-		d.note(NoteLive, []string{ld.Path}, "%q lacks %s that its broker still has open. Do not stop that broker; kafsck on this directory shows how to save them",
-			ld.HostPath, words.Quantity(len(unsaved), "segment"))
+	if len(unsaved) == 0 || d.AsBroker {
 		return f
 	}
 	f.in.fsys = rofs.WithRemoved(f.in.fsys, unsaved)

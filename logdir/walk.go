@@ -13,6 +13,7 @@ import (
 
 	"kafsck/format/archive"
 	"kafsck/format/bundle"
+	"kafsck/format/mounts"
 	"kafsck/internal/lazy"
 	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
@@ -106,7 +107,7 @@ func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool
 	}
 	f.entries = make([]entry, 0, len(entries))
 	for _, de := range entries {
-		if !de.IsDir() && IsRepairFile(de.Name()) {
+		if !de.IsDir() && (IsRepairFile(de.Name()) || de.Name() == mounts.File) {
 			continue
 		}
 		if de.Type().IsRegular() && bundle.IsPrestartFile(de.Name()) {

@@ -33,6 +33,7 @@ type Case struct {
 	Outlook                  Outlook
 	Unseen                   Unseen
 	Asked                    Asked
+	OrderlyStop              OrderlyStop
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *Closing
 	// BeforeRepair are the committed records that an applied plan has found on no replica. The totals lack them, because that
@@ -134,6 +135,7 @@ func (c *Case) Add(p *model.Partition) Partition {
 	c.Seen.add(p)
 	c.Asked.add(p)
 	c.Unseen.Add(p)
+	c.OrderlyStop.add(p)
 	c.Partial = larger(c.Partial, p.Partial)
 	c.Outlook.add(p, v.Leader)
 	c.PassedOver.addUnjudged(p)
@@ -271,6 +273,13 @@ func (c *Case) Classes() []Class {
 
 // OnlyCrashed reports whether every undetermined partition is undetermined because of a crash.
 func (c *Case) OnlyCrashed() bool { return c.Crashed > 0 && c.counts[Undetermined] == c.Crashed }
+
+// HasOnlyKilledReplicas reports whether the only doubt is a past crash of partitions with one replica. No other broker, server log or
+// step can show what that has lost.
+func (c *Case) HasOnlyKilledReplicas() bool {
+	needsMore := func(e CrashEvent) bool { return e.Pending || e.Open > e.Single }
+	return slices.Equal(c.Classes(), []Class{Undetermined}) && c.OnlyCrashed() && !slices.ContainsFunc(c.Crashes.List(), needsMore)
+}
 
 // Totals returns the totals that the headline of a class reports. k is a class from Repairable to Lost.
 func (c *Case) Totals(k Class) *Totals {

@@ -9,12 +9,14 @@ import (
 )
 
 // findTakeovers finds the unclean elections of a partition, and the brokers whose absence led to each: the replicas that
-// were offline at that time, and the elected broker, which fell behind while it was offline.
+// were offline at that time, and the elected broker, which fell behind while it was offline. Kafka also marks the return
+// of an only replica as unclean, which is left out.
 func findTakeovers(p *model.Partition, f *model.Facts) {
 	timelines := map[int32]*timeline{}
 	for i := range p.Changes {
 		c := &p.Changes[i]
-		if !c.Unclean || c.FromSnapshot || p.Cluster.State == nil {
+		isRestart := i > 0 && slices.Equal(c.Replicas, []int32{c.Leader}) && slices.Equal(p.Changes[i-1].Replicas, c.Replicas)
+		if !c.Unclean || isRestart || c.FromSnapshot || p.Cluster.State == nil {
 			continue
 		}
 		x := model.Takeover{Leader: c.Leader, TimeMs: c.TimeMs}

@@ -58,6 +58,7 @@ func Finish(c *Case, e Ending) *Case {
 	// A fault in inputs without partitions is the better headline, but the answer stays incomplete.
 	v.status |= StatusOf(false, v.Empty)
 	v.Empty = v.Empty && !slices.ContainsFunc(e.Findings, func(f finding.Finding) bool { return f.Severity > finding.Note })
+	v.settleOrderlyStop()
 	return &v
 }
 

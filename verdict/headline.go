@@ -236,6 +236,8 @@ func (c *Case) allClear() string {
 		text += "; " + words.Partitions(c.LeftOut) + " could not be compared in full"
 	case c.LossOnly || c.Known.Any() || s.By[Compared] == 0:
 		text += c.exceptions()
+	case c.OrderlyStop.IsAll:
+		text += ", and every broker has shut down cleanly"
 	case len(c.Stalls) > 0: // the lag is not normal
 	case s.Lagging && s.UnknownIdentity > 0: // nothing shows which copy is the leader's
 		text += "; one copy is shorter, which is normal only for a follower. Name the leader's copy with --leader"

@@ -248,7 +248,8 @@ func (r *Restart) addOwnLogs(p *model.Partition, f *model.Facts, differences []*
 // isHandoverTail reports whether a former leader has only kept the batches that were under way when it shut down. Its start
 // truncates them, as in every rolling restart.
 func isHandoverTail(p *model.Partition, d *model.Divergence) bool {
-	return d.Ruled && slices.Contains(p.HandedOver, d.B.Broker) && (d.Kind == diff.EpochFork || d.Kind == diff.LeaderBehind)
+	isHandedOver := d.Ruled && slices.Contains(p.HandedOver, d.B.Broker) && (d.Kind == diff.EpochFork || d.Kind == diff.LeaderBehind)
+	return isHandedOver || isTailOfOrderlyStop(p, d)
 }
 
 // awaitsTruncation reports whether a running follower still has the end of an earlier epoch, which its next fetch removes.

@@ -170,6 +170,7 @@ func (x *collection) write() (*bundle.Index, error) {
 	repairs := input.NewCrashRepairs()
 	for d, e := range entries {
 		e.Running = d.Live || d.changed.Load()
+		e.Mounts = d.Mounts
 		if !e.Running {
 			e.UnlockedSinceMs = d.UnlockedSinceMs()
 		}

@@ -104,6 +104,10 @@ func discover(a *console.App, paths []string) (*logdir.Case, error) {
 	for _, u := range input.UnfinishedRepairs(c) { // the bundle is still complete, so the exit code is unchanged
 		fmt.Fprintln(a.Stderr, strings.Join(u.Warning(), "\n"))
 	}
+	if slices.ContainsFunc(c.LogDirs(), func(d *logdir.LogDir) bool { return len(d.Process.Endangered()) > 0 }) {
+		a.Complain("%s", runbook.BeforeCollect(paths))
+		a.Fail(exit.Incomplete)
+	}
 	return c, nil
 }
 

@@ -92,6 +92,7 @@ var verdictGroups = []group{
 		{"server-log", "A server log shows what was truncated after the crash."},
 		{"clean-start", "A server log shows that the leader had shut down cleanly after all."},
 		{"min-isr", "The ISR was below min.insync.replicas, so nothing was committed after the end that the crash has left."},
+		{"same-mount", "kafsck prestart has noted that the same kernel ran, and the file system stayed mounted, from before the killed process until after it."},
 		{"flush", "flush.messages=1 was in force, so each replica had flushed every committed record."},
 		{"known", "A file given with --known lists the crash."},
 	}},

@@ -113,6 +113,7 @@ func Run(ctx context.Context, paths []string, opt Options) *Result {
 		return r
 	}
 	r.keepWithinLimits(reading, finishing, n, opt)
+	n.noteMounts(finishing, opt)
 	if opt.Repair && len(n.dirs) > 0 {
 		r.repair(ctx, n, opt)
 	}

@@ -3,6 +3,7 @@ package bundle
 import (
 	"strings"
 
+	"kafsck/format/mounts"
 	"kafsck/internal/rofs"
 )
 
@@ -81,6 +82,8 @@ type LogDir struct {
 	UnlockedSinceMs int64 `json:"unlockedSinceMs,omitempty"`
 	// RepairedMs is when the directory was last repaired after a crash, which its logs no longer show.
 	RepairedMs int64 `json:"repairedMs,omitempty"`
+	// Mounts is what kafsck prestart has noted, up to the mount on which collect has found the directory.
+	Mounts mounts.History `json:"mounts,omitempty"`
 	// Listings refers to the listing of the log directory itself, followed by those of its
 	// partition directories.
 	Listings []Ref `json:"listings"`

@@ -192,13 +192,16 @@ func (j judge) pending(outage int) {
 	} else {
 		offset, ms = changes[outage].Offset, changes[outage].TimeMs
 	}
-	unclean := j.inputs.UncleanSetting(cluster, j.Topic).Enabled
+	setting := j.inputs.UncleanSetting(cluster, j.Topic)
+	unclean := setting.Enabled
 	if !j.allCrashed(j.inSync(at), offset) {
 		if outage >= 0 {
 			outlook := Outlook(j.Partition, unclean)
 			j.Ruling.MayLead = outlook.MayLead
 			j.Ruling.Awaited = outlook.Awaited
 			j.Ruling.NeedsUnclean = len(outlook.MayLead) == 0
+			j.Ruling.IsShutDown = !unclean && !j.Ruling.NeedsUnclean && !slices.ContainsFunc(changes[last].Replicas, j.mayNotHaveFlushed)
+			j.Ruling.LacksUncleanSetting = j.Ruling.IsShutDown && setting.Unknown
 		}
 		return
 	}

@@ -32,6 +32,20 @@ func shutDownCleanly(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
 }
 
+// mayNotHaveFlushed reports whether the disks of a broker leave it open that its newest process has completed a shutdown.
+func (j judge) mayNotHaveFlushed(broker int32) bool {
+	b := j.cluster.Broker(broker)
+	run := runAt(j.cluster, broker, j.cluster.State.EndOffset)
+	if b == nil || run == nil || j.crashed(run) || j.cluster.Disks[b].Activity.Runs() {
+		return true
+	}
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+		marker := d.CleanShutdownAs
+		isOfEarlierRun := marker != nil && marker.HasBrokerEpoch && marker.BrokerEpoch != run.BrokerEpoch
+		return needsMarker(d) && (!d.CleanShutdown || isOfEarlierRun)
+	})
+}
+
 // registersClean reports whether a broker's next registration will report a clean shutdown. For that, every log
 // directory needs a .kafka_cleanshutdown.
 func registersClean(cl *model.Cluster, broker int32) bool {

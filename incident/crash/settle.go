@@ -34,6 +34,8 @@ func Settle(in *model.Inputs, p *model.Partition) {
 			c.SettledBy = model.SettledByCleanStart
 		case guarantee.FlushedBefore(in, p, c):
 			c.SettledBy = model.SettledByFlush
+		case guarantee.StayedMounted(in, p, c):
+			c.SettledBy = model.SettledByMount
 		case !p.Ruling.Judged, j.expired(c):
 		case j.acksCover(c.End):
 			c.SettledBy = model.SettledByAcks

@@ -25,6 +25,7 @@ const (
 	SettledByTruncation = "server-log"  // a server log shows what was truncated after the crash
 	SettledByCleanStart = "clean-start" // a server log shows that the leader had shut down cleanly
 	SettledByMinISR     = "min-isr"     // the ISR was below min.insync.replicas, so nothing was committed after the surviving end
+	SettledByMount      = "same-mount"  // the kernel kept running, and the file system stayed mounted
 	SettledByFlush      = "flush"       // flush.messages=1 was in force
 )
 

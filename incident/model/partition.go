@@ -38,7 +38,11 @@ type Ruling struct {
 	Awaited []int32
 	// NeedsUnclean is set if the partition has no leader, and gets none by any order of starts.
 	NeedsUnclean bool
-	Policy       string // "delete" or "compact"
+	// IsShutDown is set if it has no leader because all its brokers have completed a shutdown, and nothing allows unclean
+	// elections. LacksUncleanSetting is then set if a server.properties that was not given still may.
+	IsShutDown, LacksUncleanSetting bool `cbor:",omitempty"`
+
+	Policy string // "delete" or "compact"
 	// PolicySource says how Policy is known: "metadata", "server-properties", "cleaner-checkpoint", "batches",
 	// "internal-topic" or "default".
 	PolicySource string

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker/clusterstate"
 	"kafsck/format/bundle"
+	"kafsck/format/kraft"
 	"kafsck/internal/lists"
 )
 
@@ -86,6 +87,8 @@ func (h History) Judge(file *bundle.Ends, l *bundle.LogEnd, now *bundle.LogNow) 
 		return Needless
 	case hasFollowed && complete && areAfterShutdowns(takeovers):
 		return p.judgeByElections(l, now)
+	case now.Expired && p.isOnlyReplica(): // it follows no leader, and the verdict judges its crash
+		return Expired
 	case !isUntruncated || p.hasOtherLeader(takeovers):
 		return Suspect
 	case now.Expired:
@@ -199,6 +202,10 @@ func (h History) HadTakeover(file *bundle.Ends, l *bundle.LogEnd) bool {
 func (h History) ShowsEveryLeader(file *bundle.Ends, l *bundle.LogEnd) bool {
 	_, complete := h.of(file, l).takeoversSince()
 	return complete
+}
+
+func (p partitionHistory) isOnlyReplica() bool {
+	return len(p.changes) > 0 && !slices.ContainsFunc(p.changes, func(c kraft.Change) bool { return !slices.Equal(c.Replicas, []int32{p.node}) })
 }
 
 // hasOtherLeader leaves out the node itself, which leads with the very log of which the end was kept, and the

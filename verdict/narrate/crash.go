@@ -45,6 +45,20 @@ func CrashCondition(events []verdict.CrashEvent, isOnlyDoubt bool) string {
 	return fmt.Sprintf("If the "+machines+" disks did not fail, %s. Check with `uptime`.", words.Named("broker", words.Each(lists.Distinct(ids)), 5), conclusion)
 }
 
+// KilledReplicas is the short form of CrashCondition for partitions with one replica.
+func KilledReplicas(events []verdict.CrashEvent) string {
+	var ids []int32
+	var topics []string
+	for _, e := range lists.Filter(events, func(e verdict.CrashEvent) bool { return e.Open > 0 }) {
+		ids = lists.AppendNew(ids, e.Brokers()...)
+		topics = append(topics, lists.SortedKeys(e.Topics)...)
+	}
+	topics = lists.Distinct(topics)
+	lists.SortStableBy(topics, func(topic string) int { return model.BoolToInt(verdict.IsInternal(topic)) })
+	return fmt.Sprintf("%s crashed with the only replicas of %s. Nothing is lost if the machine stayed up (see `uptime`), and its disks did not fail.",
+		words.Capital(brokerIDs(lists.Distinct(ids))), words.Few(topics, 1))
+}
+
 // CrashEvidence says what may be gone if CrashCondition does not hold, and which further inputs can show it.
 func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	var inputs []string
@@ -73,6 +87,7 @@ var settledBy = map[string]string{
 	model.SettledByTruncation: "The server logs show what was truncated",
 	model.SettledByCleanStart: "The server logs show that the shutdown was clean",
 	model.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost there, but records sent with acks=1 may be",
+	model.SettledByMount:      "Their machines stayed up and their disks stayed mounted, so the kill lost nothing",
 	model.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
 }
 

@@ -51,7 +51,6 @@ func HarmlessElections(v *verdict.Case) string {
 	elected := electedUncleanly(v)
 	isPast := v.Known.Any() || v.Closing != nil
 	isNamed := v.Seen.Unclean > 0 || slices.ContainsFunc(v.Events(), verdict.Event.IsUncleanElection)
-	isNamed = isNamed || slices.ContainsFunc(v.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Single == v.Seen.Partitions })
 	if len(elected) == 0 || isPast || isNamed {
 		return ""
 	}

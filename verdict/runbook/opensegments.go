@@ -124,3 +124,8 @@ func withUnreadProcesses(s State, list steps.List) steps.List {
 	}
 	return slices.Insert(list, at, hold...)
 }
+
+// BeforeCollect returns the warning of kafsck collect, whose bundle lacks such segments.
+func BeforeCollect(paths []string) string {
+	return doNotStop + " this broker yet: segments were removed, and only its process still has them. The bundle lacks them. To save them, run: " + OnPaths(paths...)("")
+}

@@ -69,6 +69,9 @@ func (r *runbook) build() steps.List {
 		return r.withDecisions(r.leadToLogDirectory())
 	case r.hasNoBroker():
 		return r.withDecisions(r.repairWithoutBroker())
+	case r.needsOnlyRecordOfCrash():
+		r.recordOwnCrash()
+		return r.withDecisions(r.list)
 	case r.isIncident():
 		r.toStart = r.downOrRepaired()
 	case r.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, r.Verb):

@@ -197,15 +197,21 @@ func (r *runbook) startBesideLeaders() (ends bool) {
 	return true
 }
 
+// needsOnlyRecordOfCrash reports whether no other step is needed after a crash of only replicas.
+func (r *facts) needsOnlyRecordOfCrash() bool {
+	hasBegun := r.Folder.isOnDisk() || r.FolderExists || r.Case.Closing != nil || r.givesFlags()
+	isAtWork := len(r.Nodes.Stopped()) == 0 && len(r.deletedByUsers()) == 0 && len(r.restart.Hanging) == 0
+	return r.Case.HasOnlyKilledReplicas() && isAtWork && !hasBegun && r.Unfiltered == ""
+}
+
 // recordOwnCrash adds the step that ends the doubt about a crashed broker's only replicas, for a list that leads to no closing check.
 func (r *runbook) recordOwnCrash() {
 	if !slices.ContainsFunc(r.Case.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Single > 0 }) {
 		return
 	}
 	known := visible.Word(r.Out(knownFile))
-	s := r.add(steps.Close, closeTitle, nil, "Record the crash of the only replicas, so that it is not reported again.")
+	s := r.add(steps.Close, closeTitle, nil, "Record the crash of the only replicas, and give later runs --known %s.", known)
 	s.Command = r.Again("loss", "--json") + " > " + known
-	s.GoOn("Then give later runs --known " + known + ".")
 	s.Task = new(task.Notice)
 }
 

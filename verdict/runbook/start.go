@@ -152,6 +152,9 @@ func (r *runbook) startInOrder() {
 		}
 		followsOthers := len(first)+len(x.Elections) > 0 || len(r.withNewDisk(later)) == 0
 		r.startOnDisks(later, goal, "%s %s%s.", words.If(followsOthers, "Only then start", "Start"), narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
+		if stop := r.Case.OrderlyStop; stop.IsAll && stop.LacksUncleanSetting {
+			lists.LastOrNil(r.list).Text += " That order matters if a controller's server.properties enables unclean elections, and none was given."
+		}
 	}
 }
 

@@ -102,8 +102,8 @@ func (r *facts) ifDown(unsure []model.BrokerRef) []steps.Alternative {
 // lose power with the brokers, the files look like those of a running cluster whose followers lag.
 func (r *runbook) premise() (list steps.List) {
 	isAllClear := r.Case.Class() <= verdict.Warning && !r.Case.NotCompared() && r.Case.Closing == nil
-	claimsHealth := slices.Contains([]string{"", "loss", "groups", "repair"}, r.Verb) && !r.list.Has(steps.Keep) // a folder asks by itself
-	claimsHealth = claimsHealth && r.list.Doubt() == ""
+	claimsHealth := slices.Contains([]string{"", "loss", "groups"}, r.Verb) || r.inPlace != nil
+	claimsHealth = claimsHealth && r.list.Doubt() == "" && !r.list.Has(steps.Keep) // a folder asks by itself
 	isShown := r.Stopped || len(r.toStart) > 0 || slices.ContainsFunc(r.Case.Seen.Brokers, r.Nodes.IsProvedRunning)
 	if !isAllClear || !claimsHealth || isShown || r.IsForReport {
 		return nil

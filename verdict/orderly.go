@@ -1,0 +1,66 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident/commitment"
+	"kafsck/incident/model"
+)
+
+// Brokers that stop one after the other under load leave logs of different lengths, and the tails of ordinary failovers. The
+// controller then elects only a replica that has all committed records, so nothing has to be kept.
+
+// isStoppedInOrder reports whether a partition was left like that.
+func isStoppedInOrder(p *model.Partition) bool {
+	if !p.Ruling.IsShutDown || p.AbsentReplicas().Any() || len(p.Errors) > 0 {
+		return false
+	}
+	electable := func(c model.Candidate) bool { return c.Leader.In(p.Ruling.MayLead) }
+	losesCommitted := func(c model.Candidate) bool {
+		return electable(c) && slices.ContainsFunc(c.Losses, func(l model.Loss) bool { return l.Counts() && l.Committed != commitment.Unknown })
+	}
+	losesNothing := func(c model.Candidate) bool { return electable(c) && !Loses(c) }
+	return !slices.ContainsFunc(p.Candidates, losesCommitted) && slices.ContainsFunc(p.Candidates, losesNothing)
+}
+
+// isTailOfOrderlyStop reports whether a fork is only the uncommitted end of a leader that has shut down before the others.
+func isTailOfOrderlyStop(p *model.Partition, d *model.Divergence) bool {
+	return d.Kind == diff.EpochFork && isStoppedInOrder(p)
+}
+
+// OrderlyStop counts the partitions without a leader whose brokers were stopped in order.
+type OrderlyStop struct {
+	// IsAll is set if the verdict has found nothing else.
+	IsAll bool
+	// LacksUncleanSetting is set if a server.properties that was not given may allow unclean elections.
+	LacksUncleanSetting bool
+
+	partitions, others int
+}
+
+func (o *OrderlyStop) add(p *model.Partition) {
+	switch {
+	case isStoppedInOrder(p):
+		o.partitions++
+		o.LacksUncleanSetting = o.LacksUncleanSetting || p.Ruling.LacksUncleanSetting
+	case !p.Ruling.Removed && len(p.Live()) > 0:
+		o.others++
+	}
+}
+
+// settleOrderlyStop takes back the alarms of an orderly stop, if nothing else was found. The order of the starts remains.
+func (c *Case) settleOrderlyStop() {
+	isOnlyLeaderless := slices.Equal(c.Classes(), []Class{NoLeader}) || c.Class() == OK
+	isWhole := c.OrderlyStop.partitions > 0 && c.OrderlyStop.others == 0
+	_, _, hasOrder := c.Restart.StartOrder()
+	isQuiet := isOnlyLeaderless && c.status == 0 && c.Closing == nil
+	if !isQuiet || !isWhole || !hasOrder || len(c.Remains.Topics(model.RemovedWithTopic)) > 0 {
+		return
+	}
+	c.OrderlyStop.IsAll = true
+	c.counts[NoLeader] = 0
+	c.headings.counts[NoLeader] = 0
+	c.Outlook.Unclean = nil
+	c.Restart.Unkept = nil
+}
