@@ -19,6 +19,7 @@ import (
 	"kafsck/cli/request"
 	"kafsck/cli/statement"
 	"kafsck/format/incidentdir"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/exit"
 	"kafsck/internal/lists"
@@ -201,8 +202,8 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if len(t.Plan.Actions) > 0 && runbook.ChangesAny(t.Plan, s.opt.Running) && !x.dryRun {
 		return &exit.Failure{Bits: exit.Refused, Err: errors.New("--running says that this node runs; nothing was changed. Run this again without that flag once it is down")}
 	}
-	if len(t.Plan.Actions) == 0 && s.mayHaveRun() && state.Case.Class() > verdict.Warning {
-		x.plan.leavesNodeAsItIs = true // those faults may follow only from the assumption that it has crashed
+	if s.mayHaveRun() && followsFromCrash(t.Plan, state.Case) {
+		x.plan.leavesNodeAsItIs = true
 		s.progress.Finish()
 		x.app.Bits = 0
 		return x.repair(ctx, dirs, alone)
@@ -237,6 +238,12 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	guide.OtherDisks = s.inc.OtherDisks()
 	guide.WithOtherDisks = runbook.OnPaths(append(slices.Clone(x.target.LogDirs), "LOGDIR...")...)("repair", quickly...)
 	return x.carryOut(ctx, work, t, guide)
+}
+
+// followsFromCrash reports whether there is nothing to repair, and the faults may exist only if the node has crashed.
+func followsFromCrash(p *plan.Plan, c *verdict.Case) bool {
+	isOfFiles := func(left plan.Left) bool { return finding.Code(left.Code) != finding.HangingTransaction }
+	return len(p.Actions) == 0 && c.Class() > verdict.Warning && !slices.ContainsFunc(p.Left, isOfFiles)
 }
 
 // mayHaveRun reports whether a repair has taken a node to be down, although the verdict assumes that it ran.

@@ -3,6 +3,7 @@
 // The folder has these packages:
 //
 //	rofs         the read-only file system through which all logs are read
+//	openfiles    the files that another process has open
 //	outfile      writes the files that the user named
 //	spill        working data beyond a limit on memory
 //	budget       the memory and the jobs that the process may use

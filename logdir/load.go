@@ -116,7 +116,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 		Bare: f.kind() != logDirFolder, Incomplete: f.incomplete, Collected: archive.ListingOf(f.in.fsys, f.name), Self: directoryFile(f),
 	}
 	ld.Space = ld.findSpace()
-	ld.Mounts = ld.readMounts()
+	ld.Mounts = d.readMounts(ld, f)
 	ld.RemoteStorage = slices.ContainsFunc(f.entries, func(e entry) bool { return showsRemoteStorage(e.name) })
 	fd := &found{LogDir: ld, in: f.in, info: f.info, name: f.in.fullName(f.name), whole: f.name == "." || ld.Archived()}
 	fd.paths = []string{fd.name, filepath.ToSlash(ld.HostPath)}

@@ -1,23 +1,24 @@
 package logdir
 
 import (
-	"path"
-
 	"kafsck/format/mounts"
 	"kafsck/internal/rofs"
 )
 
 // readMounts returns LogDir.Mounts.
-func (d *LogDir) readMounts() mounts.History {
-	if d.Collected != nil {
-		return d.Collected.LogDir.Mounts
+func (d *discovery) readMounts(ld *LogDir, f *folder) mounts.History {
+	if ld.Collected != nil {
+		return ld.Collected.LogDir.Mounts
 	}
-	text, err := rofs.ReadFile(d.FS, path.Join(d.Root, mounts.File), mounts.MaxBytes)
-	if err != nil { // the doubt about a crash then stays
+	if !f.hasMounts {
 		return nil
 	}
+	text, err := rofs.ReadFile(ld.FS, f.nameOf(mounts.File), mounts.MaxBytes)
+	if err != nil {
+		d.fail(f.shownOf(mounts.File), err)
+	}
 	history := mounts.Parse(text)
-	if present, found := MountOf(d.HostPath); found && !d.Archived() {
+	if present, found := MountOf(ld.HostPath); found && !ld.Archived() {
 		return history.Until(present)
 	}
 	return history

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"kafsck/format/bundle"
+	"kafsck/format/mounts"
 	"kafsck/internal/lazy"
 	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
@@ -60,7 +61,7 @@ func inside(d *LogDir) (list []OwnFile) {
 	for _, f := range files {
 		parts := hiddenBackup().FindStringSubmatch(f.Name())
 		switch {
-		case f.IsDir():
+		case f.IsDir(), f.Name() == mounts.File:
 		case bundle.IsPrestartFile(f.Name()):
 			list = append(list, OwnFile{Path: path.Join(d.Path, f.Name()), Bytes: sizeOf(f)})
 		case parts != nil && IsRepairFile(f.Name()):

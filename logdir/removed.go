@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/internal/lists"
-	"kafsck/internal/rofs"
+	"kafsck/internal/openfiles"
 )
 
 // Process is what the broker that runs on a log directory has open. Kafka closes a segment before it deletes it, so a removed one
@@ -51,33 +51,33 @@ func (d *discovery) withOpenSegments(ld *LogDir, f *folder) *folder {
 	if !isHeld {
 		return f
 	}
-	var unsaved map[string]rofs.OpenFile
+	var unsaved map[string]openfiles.File
 	ld.Process, unsaved = examineProcess(ld, pid)
 	if len(unsaved) == 0 || d.AsBroker {
 		return f
 	}
-	f.in.fsys = rofs.WithRemoved(f.in.fsys, unsaved)
+	f.in.fsys = openfiles.WithRemoved(f.in.fsys, unsaved)
 	ld.FS = f.in.fsys
 	return readFolder(f.in, f.name, f.shown, f.info, f.behindLink)
 }
 
 // examineProcess also returns the segments that no complete copy has, by their names in the tree of the log directory.
-func examineProcess(ld *LogDir, pid int) (p *Process, unsaved map[string]rofs.OpenFile) {
+func examineProcess(ld *LogDir, pid int) (p *Process, unsaved map[string]openfiles.File) {
 	p = &Process{ID: max(pid, 0)}
-	files, errFiles := rofs.OpenFilesOf(p.ID)
+	files, errFiles := openfiles.Of(p.ID)
 	lock, errLock := ld.FS.Lstat(path.Join(ld.Root, ".lock"))
-	own, found := lists.Find(files, func(f rofs.OpenFile) bool { return errLock == nil && os.SameFile(f.Info, lock) })
+	own, found := lists.Find(files, func(f openfiles.File) bool { return errLock == nil && os.SameFile(f.Info, lock) })
 	if errFiles != nil || !found {
 		return p, nil
 	}
 	p.Root = path.Dir(own.Name)
-	segments := lists.Filter(files, func(f rofs.OpenFile) bool {
+	segments := lists.Filter(files, func(f openfiles.File) bool {
 		name := parseFileName(path.Base(f.Name))
 		return path.Dir(path.Dir(f.Name)) == p.Root && name.kind == KindLog && name.suffix == NoSuffix
 	})
-	lists.SortBy(segments, func(f rofs.OpenFile) string { return f.Name })
-	segments = slices.CompactFunc(segments, func(a, b rofs.OpenFile) bool { return os.SameFile(a.Info, b.Info) })
-	unsaved = map[string]rofs.OpenFile{}
+	lists.SortBy(segments, func(f openfiles.File) string { return f.Name })
+	segments = slices.CompactFunc(segments, func(a, b openfiles.File) bool { return os.SameFile(a.Info, b.Info) })
+	unsaved = map[string]openfiles.File{}
 	for i, f := range segments {
 		dir, err := ParseDirName(path.Base(path.Dir(f.Name)))
 		if !f.IsRemoved || err != nil || dir.State != Live {

@@ -62,6 +62,7 @@ type folder struct {
 	info       fs.FileInfo
 	entries    []entry
 	prestart   []string // the finished files of kafsck prestart, which are not among the entries
+	hasMounts  bool     // it has mounts.File, which is no entry either
 	err        error    // listing failed; entries are what was listed before
 	incomplete bool
 	behindLink bool
@@ -107,13 +108,14 @@ func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool
 	}
 	f.entries = make([]entry, 0, len(entries))
 	for _, de := range entries {
-		if !de.IsDir() && (IsRepairFile(de.Name()) || de.Name() == mounts.File) {
+		if !de.IsDir() && IsRepairFile(de.Name()) {
 			continue
 		}
 		if de.Type().IsRegular() && bundle.IsPrestartFile(de.Name()) {
 			if bundle.IsPrestartName(de.Name()) {
 				f.prestart = append(f.prestart, de.Name())
 			}
+			f.hasMounts = f.hasMounts || de.Name() == mounts.File
 			continue
 		}
 		e := entry{name: de.Name(), mode: de.Type(), link: de.Type()&fs.ModeSymlink != 0}

@@ -278,7 +278,8 @@ func (c *Case) OnlyCrashed() bool { return c.Crashed > 0 && c.counts[Undetermine
 // step can show what that has lost.
 func (c *Case) HasOnlyKilledReplicas() bool {
 	needsMore := func(e CrashEvent) bool { return e.Pending || e.Open > e.Single }
-	return slices.Equal(c.Classes(), []Class{Undetermined}) && c.OnlyCrashed() && !slices.ContainsFunc(c.Crashes.List(), needsMore)
+	isOnlyDoubt := slices.Equal(c.Classes(), []Class{Undetermined}) && c.OnlyCrashed()
+	return isOnlyDoubt && len(c.Restart.Stopped) == 0 && !slices.ContainsFunc(c.Crashes.List(), needsMore)
 }
 
 // Totals returns the totals that the headline of a class reports. k is a class from Repairable to Lost.

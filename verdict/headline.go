@@ -236,7 +236,7 @@ func (c *Case) allClear() string {
 		text += "; " + words.Partitions(c.LeftOut) + " could not be compared in full"
 	case c.LossOnly || c.Known.Any() || s.By[Compared] == 0:
 		text += c.exceptions()
-	case c.OrderlyStop.IsAll:
+	case c.OrderlyStop.hasUnevenLogs:
 		text += ", and every broker has shut down cleanly"
 	case len(c.Stalls) > 0: // the lag is not normal
 	case s.Lagging && s.UnknownIdentity > 0: // nothing shows which copy is the leader's

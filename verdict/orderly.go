@@ -37,6 +37,8 @@ type OrderlyStop struct {
 	LacksUncleanSetting bool
 
 	partitions, others int
+	// hasUnevenLogs is set if an election of the wrong replica would lose records.
+	hasUnevenLogs bool
 }
 
 func (o *OrderlyStop) add(p *model.Partition) {
@@ -59,6 +61,7 @@ func (c *Case) settleOrderlyStop() {
 		return
 	}
 	c.OrderlyStop.IsAll = true
+	c.OrderlyStop.hasUnevenLogs = c.counts[NoLeader] > 0
 	c.counts[NoLeader] = 0
 	c.headings.counts[NoLeader] = 0
 	c.Outlook.Unclean = nil

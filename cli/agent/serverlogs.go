@@ -13,7 +13,7 @@ import (
 	"kafsck/cli/input"
 	"kafsck/format/serverlog"
 	"kafsck/internal/lists"
-	"kafsck/internal/rofs"
+	"kafsck/internal/openfiles"
 	"kafsck/logdir"
 )
 
@@ -55,7 +55,7 @@ func logsOfProcess(c *logdir.Case) (files []string) {
 		if !held || pid <= 0 {
 			continue
 		}
-		open, _ := rofs.OpenFilesOf(pid) // without them, the operator has to name the logs
+		open, _ := openfiles.Of(pid) // without them, the operator has to name the logs
 		for _, f := range open {
 			file := f.Name
 			name := filepath.Base(file)

@@ -3,6 +3,8 @@ package bundle
 import (
 	"slices"
 	"strings"
+
+	"kafsck/format/mounts"
 )
 
 // PrestartPrefix begins the name of each file of kafsck prestart.
@@ -13,11 +15,11 @@ func IsPrestartName(name string) bool {
 	return strings.HasPrefix(name, PrestartPrefix) && strings.HasSuffix(name, Extension)
 }
 
-// IsPrestartFile also matches an unfinished file, and a list of losses. None is listed with Kafka's files, because its
+// IsPrestartFile also matches an unfinished file, a list of losses, and mounts.File. None is listed with Kafka's files, because its
 // time says nothing about the broker, and a repair must not depend on it.
 func IsPrestartFile(name string) bool {
 	_, isLostList := FileOfLostList(name)
-	return isLostList || IsPrestartName(strings.TrimSuffix(name, ".partial"))
+	return isLostList || name == mounts.File || IsPrestartName(strings.TrimSuffix(name, ".partial"))
 }
 
 // Ends is the content of a file of kafsck prestart.

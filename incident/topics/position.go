@@ -288,7 +288,9 @@ func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 		}
 	}
 	branch, exact, branched := c.branchPoint(l, p, m.Epoch)
-	isAfterEnd := reach > m.LogEnd && m.From < 0
+	// Where the files show no running broker, a loss of the partition explains such a position better.
+	hasLost := branched || model.AnyCounts(p.Losses) || model.UncleanAfter(p, m.Epoch-1)
+	isAfterEnd := reach > m.LogEnd && m.From < 0 && (l.Hot() || !hasLost)
 	switch {
 	case isAfterEnd && (l.End == model.EndGrowing || (l.End == model.EndUncertain && !l.Hot())):
 		m.Kind, m.Lag = InLog, -1 // the log was copied before the commit, or the verdict assumes that too

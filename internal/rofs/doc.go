@@ -9,8 +9,6 @@
 //     between a check and its use.
 //   - [FromFS]: any fs.FS, for embedded data and tests.
 //
-// [WithRemoved] adds files that were removed from a directory, and that a process still has open.
-//
 // Only regular files are opened. Opening a named pipe waits for a writer and opening a device may
 // do anything, so both are refused with [ErrNotRegular].
 //

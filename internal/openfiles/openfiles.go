@@ -1,4 +1,5 @@
-package rofs
+// Package openfiles reads the files that another process has open, including those that were removed. It writes nothing.
+package openfiles
 
 import (
 	"errors"
@@ -9,22 +10,24 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/rofs"
 )
 
-// OpenFile is a regular file that another process has open.
-type OpenFile struct {
+// File is a regular file that another process has open.
+type File struct {
 	// Link opens it, even if it was removed. Name is its path as that process sees it, which differs in a container.
 	Link, Name string
 	IsRemoved  bool
 	Info       fs.FileInfo
 }
 
-// OpenFilesOf lists the files of a process. Only Linux shows them, and only to root and to the user of that process.
-func OpenFilesOf(pid int) (files []OpenFile, err error) {
+// Of lists the files of a process. Only Linux shows them, and only to root and to the user of that process.
+func Of(pid int) (files []File, err error) {
 	dir := filepath.Join("/proc", strconv.Itoa(pid), "fd")
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		f := OpenFile{Link: filepath.Join(dir, e.Name())}
+		f := File{Link: filepath.Join(dir, e.Name())}
 		target, errName := os.Readlink(f.Link)
 		info, errInfo := os.Stat(f.Link)
 		if errors.Is(errors.Join(errName, errInfo), fs.ErrPermission) {
@@ -40,7 +43,7 @@ func OpenFilesOf(pid int) (files []OpenFile, err error) {
 }
 
 // WithRemoved returns a tree that also has some removed files, under the names that they had in it. Their folders may be gone too.
-func WithRemoved(fsys FS, files map[string]OpenFile) FS {
+func WithRemoved(fsys rofs.FS, files map[string]File) rofs.FS {
 	tree := &withRemoved{FS: fsys, files: files, added: map[string][]fs.FileInfo{}}
 	for name, f := range files {
 		dir := path.Dir(name)
@@ -54,8 +57,8 @@ func WithRemoved(fsys FS, files map[string]OpenFile) FS {
 }
 
 type withRemoved struct {
-	FS
-	files map[string]OpenFile
+	rofs.FS
+	files map[string]File
 	// added has the further entries of each folder.
 	added map[string][]fs.FileInfo
 }
@@ -67,18 +70,18 @@ type renamed struct {
 
 func (r renamed) Name() string { return r.name }
 
-func (t *withRemoved) Open(name string) (File, error) {
+func (t *withRemoved) Open(name string) (rofs.File, error) {
 	removed, found := t.files[name]
 	if !found {
 		return t.FS.Open(name)
 	}
 	// The process can have closed the file, and used its number for another one.
 	if info, err := os.Stat(removed.Link); err != nil || !os.SameFile(info, removed.Info) {
-		return nil, pathError("open", name, fs.ErrNotExist)
+		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
 	f, err := os.Open(removed.Link)
 	if err != nil {
-		return nil, pathError("open", name, err)
+		return nil, err
 	}
 	return f, nil
 }
@@ -104,7 +107,7 @@ func (t *withRemoved) ReadDir(name string) ([]fs.DirEntry, error) {
 func (t *withRemoved) Lstat(name string) (fs.FileInfo, error) { return t.describe(name, t.FS.Lstat) }
 
 func (t *withRemoved) Stat(name string) (fs.FileInfo, error) {
-	return t.describe(name, func(name string) (fs.FileInfo, error) { return Stat(t.FS, name) })
+	return t.describe(name, func(name string) (fs.FileInfo, error) { return rofs.Stat(t.FS, name) })
 }
 
 func (t *withRemoved) describe(name string, other func(string) (fs.FileInfo, error)) (fs.FileInfo, error) {
@@ -116,6 +119,6 @@ func (t *withRemoved) describe(name string, other func(string) (fs.FileInfo, err
 	return other(name)
 }
 
-func (t *withRemoved) Readlink(name string) (string, error) { return Readlink(t.FS, name) }
+func (t *withRemoved) Readlink(name string) (string, error) { return rofs.Readlink(t.FS, name) }
 
-func (t *withRemoved) Close() error { return Close(t.FS) }
+func (t *withRemoved) Close() error { return rofs.Close(t.FS) }
