@@ -26,6 +26,7 @@ type predictStartOptions struct {
 	unclean   bool
 	oneBroker bool
 	all       bool
+	attempts  rereads
 }
 
 func newPredictStartCommand(a *console.App) *cobra.Command {
@@ -111,6 +112,10 @@ func runPredictStart(ctx context.Context, a *console.App, r *request.Request, o 
 	starts, err := s.predictStarts(ctx, how)
 	if err != nil {
 		return finishError(ctx, err)
+	}
+	hasFailedRead := slices.ContainsFunc(starts.Brokers, func(b *model.BrokerStart) bool { return len(b.Errors) > 0 })
+	if hasFailedRead && o.attempts.allowsAnother(s) {
+		return runPredictStart(ctx, a, r, o)
 	}
 	starts.RetentionAtMs = presentMs(c)
 	defer noteDemoDate(a, c)

@@ -30,6 +30,7 @@ import (
 	"kafsck/repair"
 	"kafsck/repair/apply"
 	"kafsck/repair/assemble"
+	"kafsck/repair/epochfile"
 	"kafsck/repair/plan"
 	"kafsck/report"
 	"kafsck/report/page"
@@ -55,6 +56,7 @@ type pathRepair struct {
 	args   []string
 	target *repairrun.Target
 
+	attempts rereads
 	// unshown is the plan if the text of the result stands for it.
 	unshown *repairs.RepairPlan
 	// kept is nil unless this run has kept the ends of the logs.
@@ -182,6 +184,9 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if errors.Is(err, repair.ErrLeaderChanged) && ctx.Err() == nil {
 		x.elections++
 		return x.beginAgain(ctx, s)
+	}
+	if epochfile.Changed(err) && x.attempts.allowsAnother(s) {
+		return x.repair(ctx, dirs, alone)
 	}
 	if need, ok := errors.AsType[*assemble.NeedDetail](err); ok {
 		x.app.Fail(exit.Refused)

@@ -59,6 +59,7 @@ func TestDrillWithTinyThresholds(t *testing.T) {
 }
 
 func TestOrdinary(t *testing.T)          { runLife(t, "ordinary --libs $JARS") }
+func TestOrdinaryIsQuiet(t *testing.T)   { runLife(t, "ordinary --libs $JARS --quiet 20") }
 func TestOrdinaryZooKeeper(t *testing.T) { runLife(t, "ordinary --libs $JARS-3.9.1 --zookeeper") }
 func TestProduction(t *testing.T)        { runLife(t, "production --libs $JARS") }
 func TestArrival(t *testing.T)           { runLife(t, "production.arrival --libs $JARS") }

@@ -58,6 +58,8 @@ func TestSingleNodeKeysAfterAPowerCut(t *testing.T) { runSingleNode(t, "keys_aft
 func TestSingleNodeKeysAfterARollback(t *testing.T) { runSingleNode(t, "keys_after_rollback") }
 func TestSingleNodeKeysBelowTheExport(t *testing.T) { runSingleNode(t, "keys_below_export") }
 func TestSingleNodeCopiedDirectory(t *testing.T)    { runSingleNode(t, "copied_directory") }
+func TestSingleNodeRemovedSegments(t *testing.T)    { runSingleNode(t, "removed_segments") }
+func TestSingleNodeLateRestore(t *testing.T)        { runSingleNode(t, "late_restore") }
 func TestSingleNodeCopiedSegments(t *testing.T)     { runSingleNode(t, "copied_segments") }
 
 func TestSingleNodeHalfATransactionInProtocol1(t *testing.T) {

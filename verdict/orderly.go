@@ -6,6 +6,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 )
 
 // Brokers that stop one after the other under load leave logs of different lengths, and the tails of ordinary failovers. The
@@ -55,10 +56,14 @@ func (o *OrderlyStop) add(p *model.Partition) {
 func (c *Case) settleOrderlyStop() {
 	isOnlyLeaderless := slices.Equal(c.Classes(), []Class{NoLeader}) || c.Class() == OK
 	isWhole := c.OrderlyStop.partitions > 0 && c.OrderlyStop.others == 0
-	_, _, hasOrder := c.Restart.StartOrder()
 	isQuiet := isOnlyLeaderless && c.status == 0 && c.Closing == nil
-	if !isQuiet || !isWhole || !hasOrder || len(c.Remains.Topics(model.RemovedWithTopic)) > 0 {
+	if !isQuiet || !isWhole || len(c.Remains.Topics(model.RemovedWithTopic)) > 0 {
 		return
+	}
+	if _, _, hasTwoStages := c.Restart.StartOrder(); !hasTwoStages {
+		if c.Restart.OneByOne = c.Restart.safeSequence(); c.Restart.OneByOne == nil {
+			return
+		}
 	}
 	c.OrderlyStop.IsAll = true
 	c.OrderlyStop.hasUnevenLogs = c.counts[NoLeader] > 0
@@ -66,4 +71,31 @@ func (c *Case) settleOrderlyStop() {
 	c.headings.counts[NoLeader] = 0
 	c.Outlook.Unclean = nil
 	c.Restart.Unkept = nil
+}
+
+// safeSequence returns an order of the stopped brokers in which each partition gets a harmless leader, or nil. The reverse order of
+// the stops is one. It prefers one that also withstands unclean elections.
+func (r *Restart) safeSequence() (order []model.BrokerRef) {
+	open := r.contested
+	for waiting := r.Stopped; len(waiting) > 0; {
+		isHarmless := func(onlyElectable bool) func(model.BrokerRef) bool {
+			return func(b model.BrokerRef) bool {
+				return !slices.ContainsFunc(open, func(c contest) bool { return b.In(c.harmful) && (!onlyElectable || b.In(c.mayLead)) })
+			}
+		}
+		next, found := lists.Find(waiting, isHarmless(false))
+		if !found {
+			next, found = lists.Find(waiting, isHarmless(true))
+		}
+		waiting = lists.Without(waiting, func(b model.BrokerRef) bool { return b == next })
+		waits := isOneOf(waiting)
+		if !found || !r.HasQuorumWithout(waits) {
+			return nil
+		}
+		order = append(order, next)
+		open = lists.Without(open, func(c contest) bool {
+			return len(lists.Without(c.mayLead, waits)) > 0 && !slices.ContainsFunc(c.awaited, waits)
+		})
+	}
+	return order
 }

@@ -20,6 +20,8 @@ import (
 type Restart struct {
 	// LoseIfAllDown are the partitions in which a start can truncate records, unless the brokers were running.
 	LoseIfAllDown []string
+	// OneByOne is the order of the starts after an orderly stop, if two stages are not enough.
+	OneByOne []model.BrokerRef
 	NodesToStart
 	RecordsInDanger
 	FileFaults
@@ -329,6 +331,9 @@ func (r *Restart) RisksElection(stopped []model.BrokerRef) bool {
 // StartOrder splits the stopped brokers into those that start first, and those that must wait until the others
 // lead. ok is false if no such order keeps a harmful replica from being elected.
 func (r *Restart) StartOrder() (first, later []model.BrokerRef, ok bool) {
+	if len(r.OneByOne) > 0 {
+		return r.OneByOne[:1:1], slices.Clip(r.OneByOne[1:]), true
+	}
 	// A controller's own server.properties may allow unclean elections, so it is best if all harmful replicas wait.
 	for _, onlyElectable := range []bool{false, true} {
 		first, later = nil, nil

@@ -235,9 +235,71 @@ def take_steps_to_start(node: Node) -> None:
     raise AssertionError("the steps do not lead to a start")
 
 
+def removed_segments(node: Node) -> None:
+    """Somebody removes files while the broker runs. The printed steps save every record across a restart."""
+    lab = node.lab
+    patterns = {"logs": "*.log", "files": "0*", "oldest": "0" * 20 + ".*"}
+    for topic in patterns:
+        lab.create(topic, {0: [NODE]}, **{"internal.segment.bytes": 2048})
+        node.produce(topic, "before-", 120, group=10)
+    time.sleep(6)  # the checkpoint of the high watermark
+    for topic, pattern in patterns.items():
+        for file in (node.disk / f"{topic}-0").glob(pattern):
+            file.unlink()
+    node.produce("logs", "meanwhile-", 3)
+    assert node.run("kafsck", node.disk.name).stdout.startswith("DO NOT STOP")
+    take_saving_steps(node)
+    node.produce("logs", "unpaused-", 2)
+    take_saving_steps(node)
+    assert "stop" in take_saving_steps(node)
+    lab.stop(NODE)
+    if node.run("kafsck", node.disk.name).returncode != 0:
+        node.run("kafsck", "repair", "--yes", node.disk.name)
+    lab.stop_correcting_owners()
+    node.start()
+    counts = {topic: len(node.read(topic)) for topic in patterns}
+    assert counts == {"logs": 125, "files": 120, "oldest": 120}, counts
+    assert node.run("kafsck", node.disk.name).returncode == 0
+
+
+def take_saving_steps(node: Node) -> list[str]:
+    """Run the commands that save segments, and return the kinds of all steps."""
+    lines = map(json.loads, node.run("kafsck", node.disk.name, "--json").stdout.splitlines())
+    steps = [x for x in lines if x["type"] == "step"]
+    for step in steps:
+        if step["kind"] == "save":
+            subprocess.run(["sh", "-c", step["command"]], check=True)
+    return [step["kind"] for step in steps]
+
+
+def late_restore(node: Node) -> None:
+    """A key is deleted after its value was lost, and the tombstone expires before the restore."""
+    lab = node.lab
+    lab.call("alterBroker", broker="", configs={"log.cleaner.backoff.ms": "500"})
+    create_prices(node)
+    flushed_ms = now_ms()
+    write_and_crash(node)
+    assert cut_tail(node.disk / "prices-0", flushed_ms, torn=False) is not None
+    node.start()
+    lab.call("alterTopic", topic="prices", configs={"delete.retention.ms": "1000", "segment.ms": "500", "min.cleanable.dirty.ratio": "0"})
+    node.produce("prices", "newer-", 1, keys=4, **{"from": 3})
+    node.copy("copies")
+    node.run("kafsck", "export", "--missing", "--out", "lost.jsonl", "--before", "backup", "copies")
+    node.produce("prices", "deleted-", 1, keys=4, tombstones=True)
+
+    def has_expired() -> bool:
+        node.produce("prices", "newer-", 1, keys=4, **{"from": 3})
+        return all(r["key"] != "k1" for r in node.read("prices"))
+
+    lab.until("the tombstone to expire", has_expired, 120, 1)
+    done = node.run("kafsck-restore", "lost.jsonl", "--bootstrap-server", lab.bootstrap(), "--execute")
+    assert all(r["key"] != "k1" for r in node.read("prices"))
+    assert done.returncode != 0 and "--give-up" in done.stdout + done.stderr
+
+
 CASES: dict[str, Callable[[Node], None]] = {
     case.__name__: case
-    for case in (half_transaction, keys_after_power_cut, keys_after_rollback, keys_below_export, copied_directory, copied_segments)
+    for case in (half_transaction, keys_after_power_cut, keys_after_rollback, keys_below_export, copied_directory, copied_segments, removed_segments, late_restore)
 }
 
 

@@ -105,7 +105,8 @@ func expiryOf(p *model.Partition, brokerID int32, atMs int64, read func() (broke
 
 // afterLoad returns the log that a start leaves, once its records are committed.
 func afterLoad(ctx context.Context, ps *model.PartitionStart) (broker.StoredLog, error) {
-	l, err := stored.Read(ctx, ps.Partition, ps.Dir.Clean)
+	dir, _ := logdir.ListAgain(ps.Partition) // a running broker may have rolled it since its start was predicted
+	l, err := stored.Read(ctx, dir, ps.Dir.Clean)
 	if err != nil {
 		return broker.StoredLog{}, err
 	}

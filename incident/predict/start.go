@@ -3,6 +3,7 @@ package predict
 import (
 	"cmp"
 	"context"
+	"math"
 	"path"
 	"slices"
 
@@ -238,7 +239,14 @@ func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []rep
 		return model.LossesWith(p.Losses, c, ranges)
 	}
 	for _, other := range p.ReadableLive() {
-		if other == c || other.Log.Empty() || deleted(other) {
+		if other == c || deleted(other) {
+			continue
+		}
+		if other.Log.Empty() {
+			if other.Dir == c.Dir && c.State == replica.Deleted { // retention has just emptied its own log
+				unexpired := replica.Span{From: other.Log.LogStartOffset, To: math.MaxInt64}
+				ranges = spans.Intersect(ranges, spans.Merge(append(p.ReplacedBelowSegments(other, c), unexpired)))
+			}
 			continue
 		}
 		missing, err := diff.MissingWith(other.Content(), c.Content(), other.Log.LogStartOffset, p.DiffOptions())

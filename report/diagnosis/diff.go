@@ -446,6 +446,9 @@ func (t *Diff) others(limit int) []string {
 			out.Wrap("", s)
 		}
 	}
+	if len(t.normal)+len(t.agree)+len(t.alone) > limit {
+		limit = 0 // partitions listed by name would stand out next to others that are only counted
+	}
 	isInHeadline := t.Scope.Partitions == 1 && len(t.normal) == 1
 	var normal []string
 	for _, r := range t.normal {
@@ -458,9 +461,6 @@ func (t *Diff) others(limit int) []string {
 	}
 	if t.mayNotLag && len(t.items) == 0 {
 		out.Wrap("", words.When(len(t.normal) > limit, lagPremise)+leaderHint)
-	}
-	if len(t.normal) > limit {
-		limit = 0 // partitions listed by name would stand out next to others that are only counted
 	}
 	if len(t.agree) < t.Scope.Partitions || len(t.agree) <= limit { // otherwise the headline says it
 		add(t.agree, "The replicas agree in "+words.Partitions(len(t.agree))+".")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -288,10 +289,16 @@ func unreadItems(list []logdir.PathError) (items []item) {
 
 // noteItems returns an item for each note about the inputs.
 func noteItems(notes []logdir.Note) (items []item) {
-	isLive := slices.ContainsFunc(notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteLive })
+	locked := lists.Filter(notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteLive })
+	if len(locked) > 1 {
+		items = append(items, item{group: "input " + logdir.NoteLive.String(), prose: words.Comma(len(locked)) + " log directories are in use by running nodes, so files may change"})
+	}
 	for _, n := range notes {
-		if isLive && n.Kind == logdir.NoteChanged {
+		if len(locked) > 0 && n.Kind == logdir.NoteChanged {
 			continue // the files of a running broker always grow
+		}
+		if len(locked) > 1 && n.Kind == logdir.NoteLive {
+			continue
 		}
 		if n.Kind == logdir.NoteAssumed {
 			continue // every verb prints it with what was checked

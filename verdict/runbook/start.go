@@ -145,6 +145,13 @@ func (r *runbook) startInOrder() {
 		elect[0].Task = &task.AwaitStart{Until: task.Leaders}
 		r.list = append(r.list, elect...)
 	}
+	if n := len(x.OneByOne); n > 2 {
+		for i, b := range x.OneByOne[1 : n-1] {
+			goal := &task.AwaitStart{Until: task.Leaders, Leaderless: x.WaitingFor(x.OneByOne[i+2:])}
+			r.startOnDisks([]model.BrokerRef{b}, goal, "Only then start %s, and wait until it has started.", b.Label())
+		}
+		later = x.OneByOne[n-1:]
+	}
 	if len(later) > 0 {
 		goal := &task.AwaitStart{Until: task.InSync}
 		if len(x.Dead) > 0 {
@@ -153,7 +160,7 @@ func (r *runbook) startInOrder() {
 		followsOthers := len(first)+len(x.Elections) > 0 || len(r.withNewDisk(later)) == 0
 		r.startOnDisks(later, goal, "%s %s%s.", words.If(followsOthers, "Only then start", "Start"), narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
 		if stop := r.Case.OrderlyStop; stop.IsAll && stop.LacksUncleanSetting {
-			lists.LastOrNil(r.list).Text += " That order matters if a controller's server.properties enables unclean elections, and none was given."
+			lists.LastOrNil(r.list).Text += " No controller's server.properties was given, and it may enable unclean elections, so keep this order."
 		}
 	}
 }

@@ -32,19 +32,20 @@ LASTING = ("orders", "clicks", "ledger")  # written with acks=all, and neither r
 
 
 class Clients(Load):
-    def __init__(self, lab: Cluster, draw: Draw, out: Path) -> None:
+    def __init__(self, lab: Cluster, draw: Draw, out: Path, topics: dict[str, Topic]) -> None:
         super().__init__(lab, draw, out)
-        self.writers = list(TOPICS)
+        self.settings = topics
+        self.writers = list(topics)
         self.reads = {group: list(LASTING) for group in draw.groups}
 
     def create_topics(self) -> None:
-        for name, topic in TOPICS.items():
+        for name, topic in self.settings.items():
             assignment = {str(p): [(p + i) % 3 + 1 for i in range(topic.replicas)] for p in range(topic.partitions)}
             self.lab.call("create", topic=name, assignment=assignment, configs={"min.insync.replicas": "2"} | topic.configs, timeoutMs=60000)
 
     def start_writer(self, topic: str, props: dict[str, str]) -> None:
         """Unlike in the drill, the transactional id stays the same, as that of a real application does."""
-        settings = TOPICS[topic]
+        settings = self.settings[topic]
         self.lab.call(
             "writer",
             name=topic,
