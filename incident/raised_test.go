@@ -25,6 +25,7 @@ var raisedElsewhere = map[finding.Code]string{
 	"missed-marker":                  "cli/testdata/script/missed.txtar",
 	"deletion-undone":                "internal/historytest.TestUndoneDeletionOfATieredLogIsNamed",
 	"log-starts-differ":              "incident.TestReplicasMayBeginApartOnlyIfKafkaExplainsIt",
+	"removed-segments-open":          "incident/check.TestOpenSegments",
 	"embedded-batch":                 "incident/check.TestEmbeddedBatch",
 	"epoch-file-lacks-remote":        "cli.TestShortCheckpointOfTieredLog",
 	"index-span-missing":             "incident/check.TestIndexesThatLackEntries",

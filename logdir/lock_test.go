@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestMain turns the test binary into a process that holds a lock as a broker does, until its
+// TestMain turns the test binary into a process that holds a lock and has the segments open, as a broker does, until its
 // standard input ends.
 func TestMain(m *testing.M) {
 	path := os.Getenv("KAFSCK_TEST_HOLD_LOCK")
@@ -28,6 +28,10 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		os.Stdout.WriteString(err.Error() + "\n")
 		os.Exit(1)
+	}
+	segments, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*", "*.log*"))
+	for _, name := range segments {
+		unix.Open(name, unix.O_RDONLY, 0) // no garbage collector closes these
 	}
 	os.Stdout.WriteString("locked\n")
 	io.Copy(io.Discard, os.Stdin)

@@ -28,10 +28,11 @@ var (
 func (w *dirPlanner) repairLog() {
 	c := w.copy
 	dir := w.dir
+	isWritten := c.Hot() || c.Activity().Serves()
 	// In the copy of a running broker, a harmless tail is a write that was under way.
 	tails := lists.Filter(w.findingsByDir[dir], func(x *locatedFinding) bool {
 		isTail := slices.Contains(tailCodes, x.Code) && !x.isLeftToStart
-		return isTail && (!c.Hot() || w.wants(x, x.Code))
+		return isTail && (!isWritten || w.wants(x, x.Code))
 	})
 	list := append(tails, w.findingsIn(dir, logCodes...)...)
 	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })
@@ -57,7 +58,7 @@ func (w *dirPlanner) repairLog() {
 		list = w.findingsIn(dir, finding.IndexPointsNowhere, finding.IndexWrongOffset)
 	}
 	values := cleaning.LostValues(w.p, c)
-	if c.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
+	if isWritten && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
 		return // what differs was being written or cleaned during the copy
 	}
 	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.swapping() || w.lacksDetail(cut != nil) {

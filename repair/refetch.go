@@ -11,6 +11,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/replica"
+	"kafsck/replica/anomaly"
 )
 
 // refetchCut returns where a compacted follower must be cut so that it fetches the values that it lacks, or nil. A repair
@@ -58,5 +59,9 @@ func (w *dirPlanner) mayFetchAgain() bool {
 		isHarmless := lacksValue || d.Kind == diff.Behind || d.Kind == diff.Compaction
 		return d.A == leader && d.B == c && !isHarmless
 	})
-	return leader != c && !mayLead && !differsOtherwise && len(leader.Log.Damage(true)) == 0
+	isDamaged := slices.ContainsFunc(leader.Log.Damage(true), func(a anomaly.Anomaly) bool {
+		isPreallocated := a.Kind == anomaly.ZeroTail && a.Segment == len(leader.Log.Segments)-1 && leader.Activity().Serves()
+		return !isPreallocated
+	})
+	return leader != c && !mayLead && !differsOtherwise && !isDamaged
 }

@@ -47,7 +47,7 @@ func (o *OrderlyStop) add(p *model.Partition) {
 	case isStoppedInOrder(p):
 		o.partitions++
 		o.LacksUncleanSetting = o.LacksUncleanSetting || p.Ruling.LacksUncleanSetting
-	case !p.Ruling.Removed && len(p.Live()) > 0:
+	case !p.Ruling.Removed && len(p.Live()) > 0 && len(p.Changes) > 0:
 		o.others++
 	}
 }

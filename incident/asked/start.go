@@ -74,7 +74,8 @@ func (c *comparison) compareRemoteEpochs() {
 	if theirs := c.State.Log.Epochs; len(theirs) > 0 { // a refetch brings no older epochs than the leader has
 		from = max(from, theirs[0].Start)
 	}
-	if own[0].StartOffset > from {
+	// A crash of the leader can undo a deletion of records that this replica has kept, and it needs no epochs below that.
+	if own[0].StartOffset > max(from, c.own.Log.Partition.LogStartLine().Proved) {
 		c.own.AtStart = max(c.own.AtStart, model.KeepsHole)
 		c.p.Findings = lists.Without(c.p.Findings, func(f finding.Finding) bool { return f.Code == finding.EpochFileLacksRemote })
 		c.p.Findings = append(c.p.Findings, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: c.place(), Next: check.Next(code),
