@@ -25,7 +25,12 @@ type worker struct {
 	refusals []string
 	// cluster is that of the newest history.
 	cluster *cluster
+	played  int
 }
+
+// historyDir is another for each history. The JVM can still have segments of an earlier one open, which kafsck would take for files
+// that were removed under a running broker.
+func (w *worker) historyDir() string { return filepath.Join(w.dir, fmt.Sprint("history-", w.played)) }
 
 func newWorker(program string) (*worker, error) {
 	// Kafka flushes its files often, which costs nothing in memory.
@@ -64,10 +69,11 @@ func (w *worker) close() (err error) {
 
 // play writes a history in place of the previous one. Its cluster lives on, on the operator's desk, and the history gets a copy of the disks.
 func (w *worker) play(script []string) (*historytest.History, error) {
-	dir := filepath.Join(w.dir, "history")
-	if err := os.RemoveAll(dir); err != nil {
+	if err := os.RemoveAll(w.historyDir()); err != nil {
 		return nil, err
 	}
+	w.played++
+	dir := w.historyDir()
 	h := &historytest.History{Disks: filepath.Join(dir, "disks"), Scratch: dir, Kafsck: w.kafsck}
 	var err error
 	w.cluster, err = w.open(script, filepath.Join(dir, "desk", "disks"))
