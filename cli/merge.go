@@ -81,7 +81,7 @@ func runMerge(ctx context.Context, a *console.App, r *request.Request, o *mergeO
 	s := &session{app: a, req: r, c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
 	s.inputs = m.Inputs
 	s.nodeNotes = lists.Filter(m.Findings, func(f finding.Finding) bool { return f.Severity == finding.Note })
-	s.openVerdict(verdict.Question{})
+	s.openVerdict(verdict.Question{FailOn: finding.Warning})
 	if !a.JSON { // text states this in its scope line
 		s.c.Notes = slices.DeleteFunc(s.c.Notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteBundles })
 	}

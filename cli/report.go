@@ -155,7 +155,7 @@ func collectReport(ctx context.Context, a *console.App, r *request.Request, o *r
 	defer schemas.Report(a)
 	// whole is the report on the entire incident, if the inputs no longer report all of it.
 	var whole *document.Document
-	ofWhole := verdict.Open(s.inputs, verdict.Question{})
+	ofWhole := verdict.Open(s.inputs, verdict.Question{FailOn: finding.Warning})
 	var findingsOfWhole []finding.Finding
 	addToWhole := func(p *model.Partition) {
 		ofWhole.Add(p)

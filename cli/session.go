@@ -188,7 +188,7 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	}
 	s.scope.CountNodes(s.inc)
 	s.inputs = verdict.InputsOf(s.inc)
-	s.openVerdict(verdict.Question{})
+	s.openVerdict(verdict.Question{FailOn: finding.Warning})
 	if s.scope.Errors = len(s.errors()); s.scope.Errors > 0 {
 		s.app.Fail(exit.Incomplete)
 	}

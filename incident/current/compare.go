@@ -182,7 +182,12 @@ func (e *evidence) byLogs(a, b *logdir.LogDir) decision {
 	case isOlder != isNewer:
 		return ordered(a, b, cmp.Or(orders...), "its logs end earlier")
 	case !isOlder && !hasEmptyLog:
-		return ordered(a, b, cmp.Or(len(a.Partitions)-len(b.Partitions), 1), "their logs end alike")
+		// Two PATHs count in their order, as for diff, which prints this command. Within one PATH, a copy sorts after its original.
+		byPlace := -1
+		if a.Input == b.Input {
+			byPlace = 1
+		}
+		return ordered(a, b, cmp.Or(len(a.Partitions)-len(b.Partitions), byPlace), "their logs end alike")
 	}
 	return decision{}
 }

@@ -13,7 +13,7 @@ func LostKeys(t verdict.Totals) string {
 	}
 	isPartial := t.Lost().AtLeast || t.MayHaveMore
 	if !k.Any() {
-		return "none has an older value or lacks one" + words.When(isPartial, " because of the counted records") + ", in the compacted topics"
+		return "no key of a compacted topic has lost its latest value" + words.When(isPartial, " among the counted records")
 	}
 	var list words.Phrases
 	add := func(n int64, one, many string) {

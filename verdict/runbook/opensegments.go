@@ -42,7 +42,7 @@ func saveOpenSegments(s State) (list steps.List) {
 		addSaving(&saves, &returns, x)
 	}
 	if len(saves) > 0 {
-		hold := addTo(&list, steps.KeepRunning, "keep running", brokers, "Keep %s running until a step says otherwise.", narrate.Brokers(brokers))
+		hold := addTo(&list, steps.KeepRunning, "keep running", brokers, "Keep %s running until a step says otherwise. Do not delay: if a partition's whole directory is gone, the broker stops by itself when it next rolls that log.", narrate.Brokers(brokers))
 		hold.Why = "a stop loses the removed segments"
 	}
 	if len(active) > 0 {
@@ -55,7 +55,9 @@ func saveOpenSegments(s State) (list steps.List) {
 	case len(saves) > 0: // only another run shows that the copies are complete
 		return append(list, Repeat("Check the copies. This prints the remaining steps.", s.Again("")))
 	}
-	addTo(&list, steps.Stop, "stop "+narrate.Brokers(appending), appending, "Stop %s cleanly%s.", narrate.Brokers(appending), words.When(len(saves) > 0, ", but only if those commands have printed no error"))
+	addTo(&list, steps.Stop, "stop "+narrate.Brokers(appending), appending, "Stop %s cleanly%s.%s", narrate.Brokers(appending),
+		words.When(len(saves) > 0, ", but only if those commands have printed no error"),
+		words.When(len(appending) > 1, " Partitions with replicas on no other broker are offline until the start."))
 	list = append(list, returns...)
 	return append(list, Repeat("Check the files before the start. Take the steps that this prints, if any, and then start the broker.", s.Again("")))
 }
