@@ -57,6 +57,8 @@ type pathRepair struct {
 	target *repairrun.Target
 
 	attempts rereads
+	// hasTriedRunning is set once the files have been judged as those of a running node.
+	hasTriedRunning bool
 	// unshown is the plan if the text of the result stands for it.
 	unshown *repairs.RepairPlan
 	// kept is nil unless this run has kept the ends of the logs.
@@ -207,8 +209,11 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	if len(t.Plan.Actions) > 0 && runbook.ChangesAny(t.Plan, s.opt.Running) && !x.dryRun {
 		return &exit.Failure{Bits: exit.Refused, Err: errors.New("--running says that this node runs; nothing was changed. Run this again without that flag once it is down")}
 	}
-	if s.mayHaveRun() && followsFromCrash(t.Plan, state.Case) {
-		x.plan.leavesNodeAsItIs = true
+	// The faults are judged as the verdict does. Any that remain make a start risky, and advice on a start assumes a crash.
+	triesRunning := !x.hasTriedRunning && s.mayHaveRun() && followsFromCrash(t.Plan, state.Case)
+	if triesRunning || (x.plan.leavesNodeAsItIs && state.Case.Class() >= verdict.Differs) {
+		x.hasTriedRunning = true
+		x.plan.leavesNodeAsItIs = triesRunning
 		s.progress.Finish()
 		x.app.Bits = 0
 		return x.repair(ctx, dirs, alone)
@@ -364,7 +369,8 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		a.Bits &^= exit.Findings
 	}
 	list = runbook.WithWarningAsText(list)
-	if a.Bits == 0 && runbook.LeavesDoubt(list) {
+	isUndetermined := guide.AssumesRunning && guide.Case.Class() > verdict.Warning
+	if a.Bits == 0 && (isUndetermined || runbook.LeavesDoubt(list)) {
 		a.Fail(exit.Incomplete)
 	}
 	return x.print(ctx, work, p, guide.Done, words.When(len(p.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
