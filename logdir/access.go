@@ -39,7 +39,7 @@ func recordedOwner(info fs.FileInfo) Owner {
 	if uid, gid, known := archive.Owner(info); known {
 		return Owner{uid, gid, true}
 	}
-	return ownerOf(info)
+	return OwnerOf(info)
 }
 
 // opened yields the directories and files that a broker opens, each with its partition.

@@ -26,7 +26,7 @@ func (f *File) Cached() ([]*File, error) {
 		if statErr != nil {
 			file.Err = plainError(statErr)
 		} else {
-			file.Size, file.ModTime, file.Mode, file.Owner = info.Size(), info.ModTime(), info.Mode(), ownerOf(info)
+			file.Size, file.ModTime, file.Mode, file.Owner = info.Size(), info.ModTime(), info.Mode(), OwnerOf(info)
 		}
 		out = append(out, file)
 	}

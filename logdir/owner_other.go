@@ -4,4 +4,5 @@ package logdir
 
 import "io/fs"
 
-func ownerOf(fs.FileInfo) Owner { return Owner{} }
+// OwnerOf knows no owner on this system.
+func OwnerOf(fs.FileInfo) Owner { return Owner{} }

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// ownerOf extracts a file's owner from the information that the operating system returned.
-func ownerOf(info fs.FileInfo) Owner {
+// OwnerOf extracts a file's owner from the information that the operating system returned.
+func OwnerOf(info fs.FileInfo) Owner {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return Owner{UID: st.Uid, GID: st.Gid, Known: true}
 	}

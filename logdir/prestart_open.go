@@ -29,7 +29,7 @@ func (d *discovery) openPrestartFiles(f *folder) {
 	for _, name := range f.prestart {
 		var owner Owner
 		if info, err := f.in.fsys.Lstat(f.nameOf(name)); err == nil {
-			owner = ownerOf(info)
+			owner = OwnerOf(info)
 		}
 		top, err := d.enter(f, &entry{name: name})
 		if errors.Is(err, fs.ErrPermission) {
