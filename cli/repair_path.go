@@ -211,7 +211,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	}
 	// The faults are judged as the verdict does. Any that remain make a start risky, and advice on a start assumes a crash.
 	triesRunning := !x.hasTriedRunning && s.mayHaveRun() && followsFromCrash(t.Plan, state.Case)
-	if triesRunning || (x.plan.leavesNodeAsItIs && state.Case.Class() >= verdict.Differs) {
+	if triesRunning || (x.plan.leavesNodeAsItIs && state.Case.Class() > verdict.Warning) {
 		x.hasTriedRunning = true
 		x.plan.leavesNodeAsItIs = triesRunning
 		s.progress.Finish()
@@ -369,8 +369,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		a.Bits &^= exit.Findings
 	}
 	list = runbook.WithWarningAsText(list)
-	isUndetermined := guide.AssumesRunning && guide.Case.Class() > verdict.Warning
-	if a.Bits == 0 && (isUndetermined || runbook.LeavesDoubt(list)) {
+	if a.Bits == 0 && runbook.LeavesDoubt(list) {
 		a.Fail(exit.Incomplete)
 	}
 	return x.print(ctx, work, p, guide.Done, words.When(len(p.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
