@@ -1,6 +1,9 @@
 package logdir
 
 import (
+	"errors"
+	"io/fs"
+
 	"kafsck/format/mounts"
 	"kafsck/internal/rofs"
 )
@@ -14,7 +17,7 @@ func (d *discovery) readMounts(ld *LogDir, f *folder) mounts.History {
 		return nil
 	}
 	text, err := rofs.ReadFile(ld.FS, f.nameOf(mounts.File), mounts.MaxBytes)
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrPermission) { // The file is private, and without it only a doubt stays.
 		d.fail(f.shownOf(mounts.File), err)
 	}
 	history := mounts.Parse(text)

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"kafsck/format/mounts"
-	"kafsck/internal/outfile"
 	"kafsck/logdir"
 )
 
@@ -34,6 +33,23 @@ func (n *node) noteMounts(ctx context.Context, opt Options) {
 		if err != nil {
 			return done, err
 		}
-		return done, outfile.Publish(file, text)
+		return done, replaceForKafka(file, text)
 	})
+}
+
+// replaceForKafka writes a private file for the owner of its log directory.
+func replaceForKafka(path string, text []byte) error {
+	info, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	out, err := createBeside(path, logdir.OwnerOf(info))
+	if err != nil {
+		return err
+	}
+	defer out.Discard()
+	if _, err := out.Write(text); err != nil {
+		return err
+	}
+	return out.Replace(path)
 }
