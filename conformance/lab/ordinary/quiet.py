@@ -67,8 +67,8 @@ class Quiet:
         self.expect_quiet("verdict", "--quick", *own)
         self.expect_quiet("predict", "start", *own)
         self.expect_quiet("repair", "--dry-run", *own)
-        for verb in ("verdict",), ("repair", "--dry-run"):
-            self.expect_quiet(*verb, "--bootstrap-server", lab.bootstrap(), *own)
+        for command in ("verdict",), ("repair", "--dry-run"):
+            self.expect_quiet(*command, "--bootstrap-server", lab.bootstrap(), *own)
         if len(self.alarms) == before:
             shutil.rmtree(folder)
 
