@@ -55,7 +55,7 @@ type Loss struct {
 	More             []moreLine       `json:"more,omitempty"`
 	AtRisk           bool             `json:"atRisk,omitempty"`
 	About            bool             `json:"about,omitempty"`
-	Keys *model.KeyCounts `json:"keys,omitempty"`
+	Keys             *model.KeyCounts `json:"keys,omitempty"`
 }
 
 // moreLine is one reason why a loss may be larger.
@@ -94,7 +94,7 @@ func LossOf(p *model.Partition, x *model.Loss, leader BrokerID) Loss {
 	epochs, areCertain := x.WrittenIn()
 	l := Loss{Subject: AboutPartition("loss", p), From: x.From, To: x.To, Records: x.Records, Epochs: OrEmpty(epochs), EpochsCertain: areCertain, Basis: x.Basis,
 		ToExact: x.ToExact && !x.MayEndLater(), About: x.Estimated, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: BrokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause,
-Keys: x.Keys.IfKnown()}
+		Keys: x.Keys.IfKnown()}
 	for _, e := range x.Evidence {
 		proof := proofLine{e.Kind, e.Says, e.Claim, e.Source, x.From, x.To}
 		if e.From < e.To {
