@@ -67,9 +67,28 @@ func (w *worker) close() (err error) {
 	return errors.Join(err, os.RemoveAll(w.dir), os.RemoveAll(w.bin))
 }
 
+// historiesPerJVM keeps the heap small, because Kafka's classes hold on to every log directory that they have loaded.
+const historiesPerJVM = 100
+
+func (w *worker) renewKafka() error {
+	if w.played == 0 || w.played%historiesPerJVM != 0 {
+		return nil
+	}
+	next, err := startKafka()
+	if err != nil {
+		return err
+	}
+	old := w.kafka
+	w.kafka = next
+	return old.close()
+}
+
 // play writes a history in place of the previous one. Its cluster lives on, on the operator's desk, and the history gets a copy of the disks.
 func (w *worker) play(script []string) (*historytest.History, error) {
 	if err := os.RemoveAll(w.historyDir()); err != nil {
+		return nil, err
+	}
+	if err := w.renewKafka(); err != nil {
 		return nil, err
 	}
 	w.played++
