@@ -60,7 +60,7 @@ func TestSeedGivesTheSameFiles(t *testing.T) {
 			}
 			info, err := entry.Info()
 			must(t, err)
-			lines = append(lines, fmt.Sprintf("%s %v %x", path, info.ModTime(), sha256.Sum256(read(t, path))))
+			lines = append(lines, fmt.Sprintf("%s %v %x", strings.TrimPrefix(path, h.Disks), info.ModTime(), sha256.Sum256(read(t, path))))
 			return nil
 		}))
 		return lines
