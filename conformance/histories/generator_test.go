@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/format/mounts"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -55,7 +57,8 @@ func TestSeedGivesTheSameFiles(t *testing.T) {
 		lines := h.Story
 		must(t, filepath.WalkDir(h.Disks, func(path string, entry fs.DirEntry, err error) error {
 			// The files of prestart have the time of the machine in them.
-			if err != nil || entry.IsDir() || strings.Contains(entry.Name(), "prestart") {
+			isOfPrestart := strings.Contains(filepath.Base(path), "prestart") || filepath.Base(path) == mounts.File
+			if err != nil || entry.IsDir() || isOfPrestart {
 				return err
 			}
 			info, err := entry.Info()
