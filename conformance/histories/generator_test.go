@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/format/mounts"
-
 	"github.com/google/go-cmp/cmp"
+
+	"kafsck/format/bundle"
 )
 
 func must(t *testing.T, err error) {
@@ -57,8 +57,7 @@ func TestSeedGivesTheSameFiles(t *testing.T) {
 		lines := h.Story
 		must(t, filepath.WalkDir(h.Disks, func(path string, entry fs.DirEntry, err error) error {
 			// The files of prestart have the time of the machine in them.
-			isOfPrestart := strings.Contains(filepath.Base(path), "prestart") || filepath.Base(path) == mounts.File
-			if err != nil || entry.IsDir() || isOfPrestart {
+			if err != nil || entry.IsDir() || bundle.IsPrestartFile(entry.Name()) {
 				return err
 			}
 			info, err := entry.Info()

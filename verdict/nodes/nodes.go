@@ -123,7 +123,7 @@ func (t Table) IsUnfenced(b model.BrokerRef) bool {
 
 // Locked returns the nodes that run on their directories among the inputs.
 func (t Table) Locked() []model.BrokerRef {
-	return t.Where(func(n Node) bool { return n.Source == activity.Lock })
+	return t.Where(Node.IsLocked)
 }
 
 // HasProcess reports whether a node was seen to hold its lock. It may still wait for the quorum, and no metadata then show it.

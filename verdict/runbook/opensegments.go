@@ -71,12 +71,12 @@ func addSaving(saves, returns *steps.List, x verdict.OpenSegments) {
 		s.OnBroker = true
 	}
 	unsaved := lists.Without(x.Process.Removed, logdir.RemovedSegment.IsSaved)
+	if len(unsaved) == 0 {
+		return
+	}
 	var bytes int64
 	for _, s := range unsaved {
 		bytes += s.Bytes - max(s.SavedBytes, 0)
-	}
-	if len(unsaved) == 0 {
-		return
 	}
 	dir := visible.Word(x.Dir)
 	const asOwner = "As the user that runs Kafka, "

@@ -64,7 +64,7 @@ func (r *runbook) askWhetherCrashed() {
 
 // offerRunning returns the choice to state that the brokers of an unknown state ran, which no short copy can show.
 func (r *facts) offerRunning() []steps.Alternative {
-	unsure := r.Nodes.Where(func(n nodes.Node) bool { return n.IsAssumed() && n.HasReplicas && n.Broker.Known && !n.HasProcess() })
+	unsure := r.Nodes.Where(func(n nodes.Node) bool { return n.IsAssumed() && n.HasReplicas && n.Broker.Known })
 	if len(unsure) == 0 || r.Stopped {
 		return nil
 	}
