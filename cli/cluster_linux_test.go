@@ -36,7 +36,7 @@ func newAskedBroker(t *testing.T) *askedBroker {
 		Bytes                        int64
 	}
 	for _, r := range typedLines[replica](t, runWith(t, []int{0}, "ls", "--json", b.dir), "replica") {
-		log := &restorecall.Log{Start: r.LogStartOffset, End: r.LogEndOffset + 10, Bytes: &r.Bytes}
+		log := &restorecall.Log{Start: r.LogStartOffset, End: r.LogEndOffset + 10, HighWatermark: &r.LogEndOffset, Bytes: &r.Bytes}
 		for _, e := range checkpoint.ParseEpochs([]byte(contentOf(filepath.Join(b.dir, r.Partition, "leader-epoch-checkpoint")))).Entries {
 			log.Epochs = append(log.Epochs, restorecall.Epoch{Epoch: e.Epoch, Start: e.StartOffset})
 		}
@@ -284,7 +284,7 @@ func TestVerdictAfterTheStart(t *testing.T) {
 	b.expect("verdict", 2, "!DONE", "all log directories")
 	delete(b.Partitions, "elsewhere-0")
 	log := b.Partitions["orders-1"].Log
-	log.HighWatermark = log.End
+	log.HighWatermark = &log.End
 	b.expect("verdict", 2, "^CATCHING UP", "!DONE", "!You may delete")
 	b.Partitions["orders-1"].OwnEnd = log.End // it has fetched them since its files were listed
 	b.expect("verdict", 0, "^DONE")

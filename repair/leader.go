@@ -153,7 +153,7 @@ func unpatchedBy(e restorecall.Ending, q *restorecall.BatchQuestion, leader *res
 	switch e.Outcome {
 	case restorecall.Empty:
 		// Kafka reads nothing from a batch whose length reaches beyond its segment (FileLogInputStream.nextBatch).
-		if e.Offset < leader.HighWatermark && !q.IsTiered {
+		if leader.Serves(e.Offset) && !q.IsTiered {
 			return &plan.Unpatched{Cause: plan.LeaderDamaged, Offset: &e.Offset}
 		}
 		return &plan.Unpatched{Cause: plan.NotServed, Offset: &e.Offset}

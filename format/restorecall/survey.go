@@ -1,6 +1,7 @@
 package restorecall
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -135,8 +136,8 @@ func (s *Settings) Deletes() bool { return strings.Contains(s.CleanupPolicy, "de
 // Log is the log of a leader, with the offsets [Start, End). End is not limited by the high watermark.
 type Log struct {
 	Start, End int64
-	// HighWatermark is End if the leader has not given it, as just after its election.
-	HighWatermark int64 `json:",omitempty"`
+	// HighWatermark is nil if the leader has not given it. After its election, it gives none until that has reached its own epoch.
+	HighWatermark *int64 `json:",omitempty"`
 	// Epochs is its leader epoch cache, oldest first. LacksOldest is set if that has more entries than were asked for.
 	Epochs      []Epoch
 	LacksOldest bool `json:",omitempty"`
@@ -145,6 +146,12 @@ type Log struct {
 	// Retention is set if the broker's log starts later than this one, and the topic is not tiered.
 	Retention *Retention `json:",omitempty"`
 }
+
+// Serves reports whether the leader has said that it gives consumers an offset.
+func (l *Log) Serves(offset int64) bool { return l.HighWatermark != nil && offset < *l.HighWatermark }
+
+// MayHaveCommittedFrom reports whether a replica that ends at an offset may lack committed records.
+func (l *Log) MayHaveCommittedFrom(end int64) bool { return end < *cmp.Or(l.HighWatermark, &l.End) }
 
 // Has reports whether the log has an offset in an epoch, or has had it and begins later now.
 func (l *Log) Has(epoch int32, offset int64) bool {

@@ -211,7 +211,7 @@ func (c *comparison) whileRunning() model.Outcome {
 		return model.AskedUnled
 	case s.Log == nil:
 		return model.AskedUnanswered
-	case !isListed, max(c.End, s.OwnEnd) < s.Log.HighWatermark, hasFork && !c.p.Compacted():
+	case !isListed, s.Log.MayHaveCommittedFrom(max(c.End, s.OwnEnd)), hasFork && !c.p.Compacted():
 		return model.AskedCatchingUp
 	}
 	// A leader that has fetched a compacted log lacks the entries of the epochs that the cleaner had emptied.

@@ -1,6 +1,7 @@
 package asked
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -61,7 +62,7 @@ func (c *comparison) holeAboveCleaner(ctx context.Context) *int64 {
 func (c *comparison) suspectGaps() []replica.Span {
 	log := c.own.Log
 	from := max(log.Partition.Cleaner().Possible, log.LogStartOffset, c.State.Log.Start)
-	to := min(c.From, c.State.Log.HighWatermark)
+	to := min(c.From, *cmp.Or(c.State.Log.HighWatermark, &c.From))
 	if c.own.Activity().IsLocked() {
 		if slices.ContainsFunc(log.Partition.Segments, isRenamed) { // the cleaner may go on while the files are read
 			return nil

@@ -43,7 +43,7 @@ func (l *Leader) Survey(stopped int32) *restorecall.Survey {
 	for _, p := range files.LogDirs()[0].Partitions {
 		state := l.c.stateOf(p.HostPath)
 		start, _ := p.LogDir.LogStarts.Line(p)
-		log := &restorecall.Log{Start: max(state.LogStart, start), End: state.LogEnd, HighWatermark: state.LogEnd, Bytes: new(p.LogBytes())}
+		log := &restorecall.Log{Start: max(state.LogStart, start), End: state.LogEnd, HighWatermark: &state.LogEnd, Bytes: new(p.LogBytes())}
 		for _, e := range checkpoint.ParseEpochs(l.c.read(filepath.Join(p.HostPath, epochFile))).Entries {
 			if e.StartOffset < log.End {
 				log.Epochs = append(log.Epochs, restorecall.Epoch{Epoch: e.Epoch, Start: e.StartOffset})

@@ -45,6 +45,12 @@ func TestSurveyTakesAnErrorForUnknown(t *testing.T) {
 			func(_ *answer, p *restorecall.Partition) bool {
 				return p.Leader == -1 && !p.HasNoLeader() && p.Ends == nil
 			}},
+		{"a leader whose high watermark is below its own epoch gives none", func(f *fake) {
+			answerWith(f, kmsg.ListOffsets, func(request kmsg.Request, r *kmsg.ListOffsetsResponse) bool {
+				r.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "t", Partitions: []kmsg.ListOffsetsResponseTopicPartition{{ErrorCode: kerr.OffsetNotAvailable.Code}}}}
+				return request.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Timestamp == latestOffset
+			})
+		}, func(_ *answer, p *restorecall.Partition) bool { return p.Log.HighWatermark == nil }},
 		{"refused settings", func(f *fake) {
 			answerWith(f, kmsg.DescribeConfigs, func(_ kmsg.Request, r *kmsg.DescribeConfigsResponse) bool {
 				r.Resources = []kmsg.DescribeConfigsResponseResource{{ResourceName: "t", ErrorCode: kerr.TopicAuthorizationFailed.Code}}

@@ -67,9 +67,8 @@ func (s *survey) readLeader(ctx context.Context, leader kmsg.Requestor, list []*
 	readEpochs(ctx, leader, lists.Filter(list, hasLog))
 	list = lists.Filter(list, hasLog)
 	for p, x := range listOffsets(ctx, leader, asConsumer, list, func(*surveyed) int64 { return latestOffset }) {
-		p.Log.HighWatermark = x.offset
-		if x.err != nil {
-			p.Log.HighWatermark = p.Log.End
+		if x.err == nil {
+			p.Log.HighWatermark = &x.offset
 		}
 	}
 	readRetention(ctx, leader, lists.Filter(list, func(p *surveyed) bool { return s.question.Starts[p.name] > p.Log.Start }))
@@ -259,7 +258,7 @@ func (s *survey) watchProgress(ctx context.Context) {
 		}
 		p.OwnEnd = first[p].offset
 		if slices.Contains(p.ISR, s.Broker) {
-			return p.OwnEnd < p.Log.HighWatermark
+			return p.Log.Serves(p.OwnEnd)
 		}
 		return p.OwnEnd < p.Log.End
 	})

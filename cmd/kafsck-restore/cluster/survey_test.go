@@ -120,7 +120,7 @@ func TestSurveyKnowsThatCompactionDeletesNoOldestSegment(t *testing.T) {
 				{Name: "cleanup.policy", Value: new("compact")}, {Name: "retention.ms", Value: new("0")}, {Name: "retention.bytes", Value: new("1")}}}}
 			return true
 		})
-		if l := f.survey(3).Log; l.Retention == nil || *l.Retention != (restorecall.Retention{Unexpired: 0, Bytes: -1}) || l.HighWatermark != 5 {
+		if l := f.survey(3).Log; l.Retention == nil || *l.Retention != (restorecall.Retention{Unexpired: 0, Bytes: -1}) || *l.HighWatermark != 5 {
 			f.t.Errorf("%+v", l)
 		}
 	})
