@@ -122,6 +122,23 @@ func TestEveryKindOfStoreGivesMutualTLS(t *testing.T) {
 	}
 }
 
+func TestOnlyTheListedSuitesAreUsed(t *testing.T) {
+	key, certificate := selfSigned()
+	stores := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})
+	path := write(t, append(stores, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})...))
+	for suites, connects := range map[string]bool{ // the server has only TLS 1.2, and an ECDSA key
+		"TLS_AES_256_GCM_SHA384, TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384": true,
+		"NO_SUCH_SUITE,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256":           true,
+		"TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384":                           false,
+		"TLS_AES_256_GCM_SHA384":                                          false,
+	} {
+		dialer := must(parsed(fmt.Sprintf("ssl.truststore.location=%s\nssl.keystore.location=%[1]s\nssl.cipher.suites=%s", path, suites)).tlsDialer())
+		if err := handshake(dialer.configFor("broker"), key, certificate); (err == nil) != connects {
+			t.Errorf("%s: %v", suites, err)
+		}
+	}
+}
+
 func TestJAAS(t *testing.T) {
 	for text, want := range map[string]string{
 		`username="u" password="a=b; c";`:                 "a=b; c",
@@ -139,9 +156,10 @@ func TestJAAS(t *testing.T) {
 func TestTheRestIsRefusedByName(t *testing.T) {
 	const sasl = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.PlainLoginModule required username=\"u\""
 	for text, want := range map[string]string{
-		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM":                        "AWS_MSK_IAM",
-		"security.protocol=SSL\nssl.cipher.suites=" + secret + "\nsecurity.providers=a": "security.providers and ssl.cipher.suites",
-		sasl + " password=p;\nsasl.login.callback.handler.class=" + secret:              "sasl.login.callback.handler.class",
+		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM":                   "AWS_MSK_IAM",
+		"security.protocol=SSL\nssl.provider=" + secret + "\nsecurity.providers=a": "security.providers and ssl.provider",
+		"security.protocol=SSL\nssl.cipher.suites=" + secret:                       "ssl.cipher.suites lists no suite",
+		sasl + " password=p;\nsasl.login.callback.handler.class=" + secret:         "sasl.login.callback.handler.class",
 		secret:                        "no Kafka property",
 		"security.protocol=" + secret: "security.protocol",
 		"security.protocol=SSL\nssl.keystore.type=PKCS11":              "ssl.keystore.type",

@@ -16,7 +16,7 @@ import (
 var tlsProperties = []string{
 	"ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type", "ssl.truststore.certificates",
 	"ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.type", "ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.key.password",
-	"ssl.endpoint.identification.algorithm", "ssl.protocol", "ssl.enabled.protocols",
+	"ssl.endpoint.identification.algorithm", "ssl.protocol", "ssl.enabled.protocols", "ssl.cipher.suites",
 }
 
 // tlsDialer opens connections that are verified by Java's rules.
@@ -28,6 +28,9 @@ type tlsDialer struct {
 func (s settings) tlsDialer() (d *tlsDialer, err error) {
 	config := &tls.Config{}
 	if config.MinVersion, config.MaxVersion, err = s.versions(); err != nil {
+		return nil, err
+	}
+	if err := s.limitSuites(config); err != nil {
 		return nil, err
 	}
 	for _, name := range []string{"ssl.truststore.type", "ssl.keystore.type"} {
@@ -66,6 +69,10 @@ func (d *tlsDialer) configFor(host string) *tls.Config {
 	config := d.config.Clone()
 	config.ServerName, config.InsecureSkipVerify = host, true
 	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if config.CipherSuites != nil && !slices.Contains(config.CipherSuites, state.CipherSuite) {
+			return fmt.Errorf("the server has chosen %s, which ssl.cipher.suites does not list. With TLS 1.3 this client cannot offer fewer suites, so add that one",
+				tls.CipherSuiteName(state.CipherSuite))
+		}
 		if err := d.verify(state.PeerCertificates, host); err != nil {
 			return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
 		}
@@ -119,6 +126,28 @@ func (s settings) versions() (lowest, highest uint16, err error) {
 		return 0, 0, errors.New("ssl.enabled.protocols must include TLSv1.2 or TLSv1.3, and that version must not be higher than ssl.protocol; older versions are not supported")
 	}
 	return slices.Min(enabled), slices.Max(enabled), nil
+}
+
+// limitSuites applies ssl.cipher.suites. As in Java, a version of TLS is not offered if it has no listed suite.
+func (s settings) limitSuites(config *tls.Config) error {
+	names := strings.Fields(strings.ReplaceAll(s["ssl.cipher.suites"], ",", " "))
+	if len(names) == 0 {
+		return nil
+	}
+	var versions []uint16
+	for _, suite := range tls.CipherSuites() {
+		version := slices.Max(suite.SupportedVersions)
+		if slices.Contains(names, suite.Name) && config.MinVersion <= version && version <= config.MaxVersion {
+			config.CipherSuites = append(config.CipherSuites, suite.ID)
+			versions = append(versions, version)
+		}
+	}
+	if len(versions) == 0 {
+		return errors.New("ssl.cipher.suites lists no suite that this client has for the enabled versions of TLS. Add one such as TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384")
+	}
+	config.MinVersion = slices.Min(versions)
+	config.MaxVersion = slices.Max(versions)
+	return nil
 }
 
 // trusted returns the trust store's certificates, or nil for those of the system.
