@@ -8,10 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"kafsck/internal/outfile"
 )
 
 // Header is the file that makes a folder that of an incident.
-const Header = "incident.json"
+const Header = outfile.IncidentHeader
 
 // Closed is the file that records that the closing check has passed.
 const Closed = "closed.jsonl"

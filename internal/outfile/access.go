@@ -3,6 +3,7 @@ package outfile
 import (
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strconv"
 )
 
@@ -16,14 +17,36 @@ func privateMode(isDir bool) fs.FileMode {
 }
 
 // makePrivate keeps a new file or directory from all users but the one who asked for it. Under sudo, that is the user
-// who called sudo, and who fetches the file or takes the next step.
+// who called sudo, and who fetches the file or takes the next step. In the folder of an incident, it is the folder's owner.
 //
 // It ignores failures: some file systems have no modes or owners, and only root can give a file away.
 func makePrivate(f *os.File, isDir bool) {
 	_ = f.Chmod(privateMode(isDir))
-	if uid, gid, ok := sudoCaller(); ok && os.Geteuid() == 0 {
+	if os.Geteuid() != 0 {
+		return
+	}
+	uid, gid, ok := incidentOwner(f.Name())
+	if !ok {
+		uid, gid, ok = sudoCaller()
+	}
+	if ok {
 		_ = f.Chown(uid, gid)
 	}
+}
+
+// IncidentHeader is the file that makes a folder that of an incident.
+const IncidentHeader = "incident.json"
+
+// incidentOwner returns the owner of the incident's folder that has a path, unless that is root.
+func incidentOwner(path string) (uid, gid int, ok bool) {
+	for dir, err := filepath.Abs(path); err == nil && dir != filepath.Dir(dir); {
+		dir = filepath.Dir(dir)
+		if _, err := os.Lstat(filepath.Join(dir, IncidentHeader)); err == nil {
+			uid, gid = ownerOf(dir)
+			return uid, gid, uid > 0
+		}
+	}
+	return 0, 0, false
 }
 
 // MakeDirPrivate gives a directory that this program has created the mode and owner of an output.

@@ -57,3 +57,21 @@ func TestResumedFileBecomesPrivate(t *testing.T) {
 		t.Errorf("%v, %v", info, err)
 	}
 }
+
+func TestRootGivesFilesToTheOwnerOfAnIncident(t *testing.T) {
+	const owner = 4712
+	if os.Geteuid() != 0 {
+		t.Skip("only root can give a file away")
+	}
+	top := t.TempDir()
+	must(t, os.Chown(top, owner, owner))
+	must(t, os.Mkdir(filepath.Join(top, "checksums"), 0o700))
+	path := filepath.Join(top, "checksums", "1.json")
+	for _, want := range []int{0, owner} {
+		must(t, Replace(path, nil))
+		if uid, _ := ownerOf(path); uid != want {
+			t.Errorf("the owner is %d, want %d", uid, want)
+		}
+		must(t, os.WriteFile(filepath.Join(top, IncidentHeader), nil, 0o600))
+	}
+}
