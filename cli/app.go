@@ -157,8 +157,8 @@ func reportError(a *console.App, err error) int {
 		return reportSignal(a, interrupted, err)
 	}
 	a.Complain("%s", pathFirst(err))
-	if errors.Is(err, fs.ErrPermission) { // as with a plan, a patch or a folder that another user has written
-		a.Complain("hint: run this as root, or as the owner of that file or folder")
+	if errors.Is(err, fs.ErrPermission) {
+		a.Complain("hint: %s", exit.PermissionHint)
 	}
 	if f, ok := errors.AsType[*exit.Failure](err); ok && len(f.Steps) > 0 && !a.JSON {
 		fmt.Fprintf(a.Stderr, "\n%s\n", strings.Join(f.Steps.Lines(true), "\n"))

@@ -57,3 +57,6 @@ func (f *Failure) Unwrap() error { return f.Err }
 
 // ErrInterrupted ends a run that a signal stopped. The context's cause says which signal.
 var ErrInterrupted = errors.New("interrupted")
+
+// PermissionHint follows an error on a file that another user has written, such as an export, a plan or a folder.
+const PermissionHint = "run this as root, or as the owner of that file or folder"

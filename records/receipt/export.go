@@ -37,6 +37,26 @@ type ExportedPartition struct {
 	GivenUp bool `json:"givenUp,omitempty"`
 	// Hanging are the first offsets of the hanging transactions that were not committed.
 	Hanging []int64 `json:"hanging,omitempty"`
+	// WithoutLeader is set if the export knew only the epochs and offsets of the leader's log.
+	WithoutLeader bool `json:"withoutLeader,omitempty"`
+	// MayLackGroups is set if the export was made from one broker, so that the restore has to find the other groups.
+	MayLackGroups bool `json:"mayLackGroups,omitempty"`
+	// Unproved are the exported records of transactions whose outcome that broker does not show.
+	Unproved []UnprovedTransaction `json:"unproved,omitempty"`
+}
+
+// UnprovedTransaction is the records that a producer has written among some offsets of a leader epoch, and that have no marker.
+type UnprovedTransaction struct {
+	ProducerID    int64 `json:"producerId"`
+	ProducerEpoch int16 `json:"producerEpoch"`
+	EpochRange
+}
+
+// Has reports whether a record without a marker belongs to the transaction.
+func (t UnprovedTransaction) Has(producerID int64, producerEpoch int16, offset int64, leaderEpoch int32) bool {
+	isOfProducer := producerID == t.ProducerID && producerEpoch == t.ProducerEpoch
+	isInRange := leaderEpoch == t.Epoch && t.From <= offset && offset < t.To
+	return isOfProducer && isInRange
 }
 
 // RemovedPartition is what an export says about a partition whose records Kafka had removed.

@@ -107,6 +107,8 @@ type Loss struct {
 	Records *int64 `json:"records"`
 	// Saved says how much of the range is in the export.
 	Saved Saved `json:"saved"`
+	// IsTail is set for records above the high watermark that an ordinary failover explains. They do not count as a loss.
+	IsTail bool `json:"failoverTail,omitempty"`
 }
 
 // Election is a change of leader in the cluster metadata.
@@ -140,6 +142,8 @@ type Range struct {
 	Complete bool `json:"complete"`
 	// Outcomes counts the exported records of the range.
 	Outcomes map[Outcome]int64 `json:"outcomes"`
+	// Unproved counts the held records whose transaction has no proved outcome, and which no later export would decide.
+	Unproved int64 `json:"unproved,omitempty"`
 	// Offsets says where the records with the outcomes Restored and Present are now.
 	Offsets []Run `json:"offsets"`
 }

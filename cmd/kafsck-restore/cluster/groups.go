@@ -35,7 +35,10 @@ var ErrActive = errors.New("it has members. Stop its consumers; one that was kil
 func IsGroupDenied(err error) bool { return errors.Is(err, kerr.GroupAuthorizationFailed) }
 
 // Membership says whether a group has members, and whether it has never had any.
-type Membership struct{ Active, Memberless bool }
+type Membership struct {
+	Active, Memberless bool
+	Kind               groupreset.Kind
+}
 
 // Groups returns all groups by their ids. Groups that the user may not list are missing, and so are those whose
 // coordinator does not answer in time; see Outages.OfGroups.
@@ -49,7 +52,12 @@ func (c *Client) Groups(ctx context.Context) map[string]Membership {
 		clear(groups)
 		for _, g := range response.Groups {
 			isActive := g.GroupState != "" && g.GroupState != "Empty" && g.GroupState != "Dead"
-			groups[g.Group] = Membership{Active: isActive, Memberless: g.ProtocolType == ""} // a group gets that type from its first member
+			// A group gets its protocol type from its first member.
+			m := Membership{Active: isActive, Memberless: g.ProtocolType == "", Kind: groupreset.Consumer}
+			if g.ProtocolType == string(groupreset.Share) {
+				m.Kind = groupreset.Share
+			}
+			groups[g.Group] = m
 		}
 		return cmp.Or(c.checkCoordinators(ctx, offsetsTopic), err, kerr.ErrorForCode(response.ErrorCode))
 	})

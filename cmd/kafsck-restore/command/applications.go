@@ -16,6 +16,9 @@ func (s *session) statement(g *restore.Group) string {
 	if slices.Contains(s.spare, g.ID) && !skipsCopies(g) {
 		text += " --spare does nothing for it, " + words.If(goesBack(g), "because it has to go back.", "because its commits do not show that it had processed the next restored records.")
 	}
+	if !g.Moved && g.MayHaveReadOn() {
+		text += " Its commits have no leader epoch, so it may also have read on rightly, and would then read those records twice."
+	}
 	if g.Facts.MayHaveSkipped() {
 		text += " It may have skipped records, as a client does that runs through an incident; have its owner look for gaps."
 	}

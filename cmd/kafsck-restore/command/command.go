@@ -76,6 +76,9 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer, network .
 		return code
 	}
 	fmt.Fprintf(stderr, "%s: %s\n", program, visible.Escape(err.Error()))
+	if errors.Is(err, fs.ErrPermission) {
+		fmt.Fprintf(stderr, "hint: %s\n", exit.PermissionHint)
+	}
 	if _, ok := errors.AsType[*exit.UsageError](err); ok {
 		fmt.Fprintf(stderr, "Run %s --help for usage.\n", program)
 		return exit.Usage

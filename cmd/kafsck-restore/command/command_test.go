@@ -178,7 +178,10 @@ func TestATransactionThatNobodyEnds(t *testing.T) {
 		m.KeepControl()
 		return r.ResponseKind(), nil, true
 	})
-	output := m.run(exit.Findings, "--execute", "--timeout", "100ms")
+	if output := m.run(0); !strings.Contains(output, "abort --topic t --partition 0 --start-offset 2\n") {
+		t.Error(output)
+	}
+	output := m.run(exit.Findings, "--execute", "--timeout", "24h") // nothing is worth waiting for
 	if !strings.Contains(output, "abort --topic t --partition 0 --start-offset 2\n") || m.PartitionInfo("t", 0).HighWatermark != fork+1 || m.receipt().Partitions[0].Ranges[0].Complete {
 		t.Fatal(output)
 	}

@@ -78,7 +78,10 @@ func (s *session) afterDryRun() steps.List {
 	step := s.rerun(text, s.executeFlags()...)
 	hasYetToStop := slices.ContainsFunc(s.groups, func(g *restore.Group) bool { return g.Active && s.mustStop(g) })
 	step.Task = &task.Restore{Flags: s.executeFlags(), Idle: s.isIdle(), Harmless: len(s.state.Hanging) == 0 && !hasYetToStop, Stops: slices.ContainsFunc(s.groups, s.mustStop)}
-	return steps.List{step}
+	if s.wholeIncident { // that restore aborts them itself
+		return steps.List{step}
+	}
+	return append(s.aborts(), step)
 }
 
 // isIdle reports whether a dry run has found nothing to change.
@@ -131,6 +134,11 @@ func (s *session) closing() steps.Step {
 			return closing
 		}
 	}
+	if s.lost.IsFromOneBroker() {
+		closing.Text = "See whether anything is left to do."
+		closing.Command = s.verdictOnBroker()
+		return closing
+	}
 	if len(s.lost.Inputs) > 0 {
 		command := []string{"kafsck", "--known", notFlag(s.receipts[0])}
 		for _, path := range s.lost.FirstEvidence() {
@@ -145,6 +153,15 @@ func (s *session) closing() steps.Step {
 		closing.Text, closing.Command = closing.Text+" For PATH, give the directories that the export was made from.", closing.Command+" PATH..."
 	}
 	return closing
+}
+
+// verdictOnBroker returns the command that goes on with the steps of one broker. A dry run has written no receipt.
+func (s *session) verdictOnBroker() string {
+	command := []string{"kafsck", "--saved", notFlag(s.export)}
+	if s.execute || s.restore.Earlier[0] != nil {
+		command = append(command, "--known", notFlag(s.receipts[0]))
+	}
+	return visible.Command(append(command, s.lost.ConfirmWith...)...)
 }
 
 func (s *session) awaitsChoice() bool {
@@ -193,7 +210,7 @@ func (s *session) choice() steps.Step {
 }
 
 func (s *session) suspects() []*restore.Topic {
-	return lists.Filter(s.restore.Topics, func(t *restore.Topic) bool { return t.Suspicion != "" })
+	return lists.Filter(s.restore.Topics, func(t *restore.Topic) bool { return len(t.Suspicions) > 0 })
 }
 
 // choiceOn asks whether the guesses about some topics are right. After a dry run it offers dry runs, since another
@@ -206,6 +223,14 @@ func (s *session) choiceOn(suspects []*restore.Topic) steps.Step {
 		}
 		return steps.Alternative{Text: text, Command: s.again(flags...), Task: &task.Restore{Flags: flags}}
 	}
-	return steps.Step{Kind: steps.Manual, Title: "choose", Text: "Ask the owners of each topic under HELD what those records are. The two flags can be mixed.",
-		Instead: []steps.Alternative{with("If the guess is right, leave those records in the export:", "--give-up"), with("If they are ordinary records, send them:", "--send")}}
+	if s.restore.AwaitsLeadersLog() && s.lost.IsFromOneBroker() {
+		return steps.Step{Kind: steps.Inspect, Title: "export again", Command: s.verdictOnBroker(), Continues: true,
+			Text: "Once the broker is in sync again, it has the leader's log. Get the steps that export the records again, and restore from that export.",
+			Instead: []steps.Alternative{
+				with("If no other export is possible, and duplicates and aborted records are acceptable, send them:", "--send"),
+				with("Or leave them in the export:", "--give-up"),
+			}}
+	}
+	return steps.Step{Kind: steps.Manual, Title: "choose", Text: "Ask the owners of each topic under HELD whether consumers should get those records. The two flags can be mixed.",
+		Instead: []steps.Alternative{with("If not, leave them in the export:", "--give-up"), with("If so, send them:", "--send")}}
 }

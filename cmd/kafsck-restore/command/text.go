@@ -83,7 +83,7 @@ func (s *session) dryRun() result {
 	if s.restore.OfRemovedRecords() && len(s.groups) == 0 && total.of.Open() > 0 {
 		out = append(out, "", "They get new offsets, so an application that had read them cannot tell them from new records.")
 	}
-	if n := total.of[receipt.Undecided] - total.unknown; n > 0 {
+	if n := total.of[receipt.Undecided] - total.unknown; n > 0 && len(s.state.Hanging) == 0 {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
@@ -188,7 +188,7 @@ func (s *session) stopped(ctx context.Context, failure, receiptError error) resu
 
 func (s *session) warnings() (out []string) {
 	for _, t := range s.suspects() {
-		out = append(out, paragraph("HELD     ", t.Name+": Records wait for your choice. "+t.Suspicion)...)
+		out = append(out, paragraph("HELD     ", t.Name+": Records wait for your choice. "+strings.Join(t.Suspicions, " "))...)
 	}
 	list := s.restore.Warnings
 	for _, w := range lists.Head(list, maxRows) {

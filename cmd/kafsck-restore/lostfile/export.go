@@ -87,6 +87,17 @@ func (p *Partition) Ranges() []receipt.Loss {
 	return p.Described.Ranges
 }
 
+// Unproved returns the transactions whose outcome is left to the operator.
+func (p *Partition) Unproved() []receipt.UnprovedTransaction {
+	if p.Described == nil {
+		return nil
+	}
+	return p.Described.Unproved
+}
+
+// IsWithoutLeader reports whether the export was made without the leader's log.
+func (p *Partition) IsWithoutLeader() bool { return p.Described != nil && p.Described.WithoutLeader }
+
 // LostSinceMs returns the time of the first election that has cost exported records. otherwise stands for a loss without one.
 func (p *Partition) LostSinceMs(otherwise int64) int64 {
 	var times []int64
@@ -294,6 +305,11 @@ func (e *Export) add(r *export.Record) error {
 	}
 	e.onRead()
 	return e.spool.add(p, r)
+}
+
+// IsFromOneBroker reports whether the export was made from one broker's directories and the running cluster.
+func (e *Export) IsFromOneBroker() bool {
+	return slices.Contains(e.ConfirmWith[:len(e.ConfirmWith)-len(e.Inputs)], "--bootstrap-server")
 }
 
 // FirstEvidence returns the paths that the closing check has to account for: those of --before, or else Inputs.

@@ -119,6 +119,8 @@ func (p *Partition) mergeParts() error {
 		}
 		p.Described = cmp.Or(p.Described, &receipt.ExportedPartition{})
 		p.Described.Taken = append(p.Described.Taken, d.Taken...)
+		p.Described.Unproved = append(p.Described.Unproved, d.Unproved...)
+		p.Described.WithoutLeader = p.Described.WithoutLeader || d.WithoutLeader
 		known := p.Ranges()
 		for _, l := range d.Ranges {
 			if !slices.ContainsFunc(known, func(other receipt.Loss) bool { return reflect.DeepEqual(l, other) }) {

@@ -22,7 +22,9 @@ type Record struct {
 	// Index is its place among the records of its partition.
 	Index int
 	State visibility.TransactionState
-	Mark  export.MarkKind // "" in an export made without --lost
+	// IsUnproved is set if the operator has to decide whether its transaction was committed. State is then Committed.
+	IsUnproved bool
+	Mark       export.MarkKind // "" in an export made without --lost
 	// Body is the key, the value and the headers, as AppendBody encodes them.
 	Body []byte
 }
@@ -164,7 +166,10 @@ func (p *Partition) Records() iter.Seq2[*Record, error] {
 				yield(nil, spoolError(err))
 				return
 			}
-			if (r.State == visibility.Open || r.State == visibility.Hanging) && slices.ContainsFunc(p.committed, r.isIn) {
+			lacksMarker := r.State == visibility.Open || r.State == visibility.Hanging
+			isCommitted := lacksMarker && slices.ContainsFunc(p.committed, r.isIn)
+			r.IsUnproved = lacksMarker && !isCommitted && slices.ContainsFunc(p.Unproved(), r.isInUnproved)
+			if isCommitted || r.IsUnproved {
 				r.State = visibility.Committed
 			}
 			if r.MayBeDeleted && r.State != visibility.None { // its log lacks the marker, so the operator decides instead
@@ -178,6 +183,10 @@ func (p *Partition) Records() iter.Seq2[*Record, error] {
 }
 
 func (r *Record) isIn(t receipt.CommittedTransaction) bool {
+	return t.Has(r.ProducerID, r.ProducerEpoch, r.Offset, r.Epoch)
+}
+
+func (r *Record) isInUnproved(t receipt.UnprovedTransaction) bool {
 	return t.Has(r.ProducerID, r.ProducerEpoch, r.Offset, r.Epoch)
 }
 

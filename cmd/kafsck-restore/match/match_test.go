@@ -89,7 +89,7 @@ func TestOutcomes(t *testing.T) {
 		"earlier run":                              {lost: abc, live: []rec{{text: "a=1", ms: 1, by: writer}}, want: "restored missing missing"},
 		"PutBack":                                  {lost: abc, live: []rec{{text: "b=1", ms: 2, by: putBack}}, want: "missing present missing"},
 		"the old leader leads again":               {lost: abc, appendTime: true, live: []rec{{text: "a=1", old: true}, {text: "b=1", old: true}}, want: "present present missing"},
-		"equal records are counted":                {lost: ticks, live: []rec{{text: "t=x", ms: 1, by: putBack}, {text: "t=x", ms: 1, by: writer}}, want: "present restored missing"},
+		"equal records are counted":                {lost: ticks, live: []rec{{text: "t=x", ms: 1, by: putBack}, {text: "t=x", ms: 2, by: putBack}, {text: "t=x", ms: 1, by: writer}}, want: "present restored missing"},
 		"a retry is the record with its sequence":  {lost: ticks, appendTime: true, live: []rec{{text: "t=x", sequence: 52}}, want: "missing missing present"},
 		"the producer's next equal record":         {lost: ticks, live: []rec{{text: "t=x", ms: 1, sequence: 53}}, want: "missing missing missing"},
 		"a producer epoch is given out again":      {lost: abc, live: []rec{{text: "a=1", ms: 9, sequence: 50}}, want: "missing missing missing"},

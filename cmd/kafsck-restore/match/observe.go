@@ -118,7 +118,10 @@ func (p *Partition) expected(s *seen) int32 {
 
 // observeOther takes in a record of another producer that readers can see.
 func (p *Partition) observeOther(s *seen, transactional bool) {
-	i := p.copyOf(s)
+	i, isProved := p.findCopy(s)
+	if !s.appendTime && p.mayBeNewAndEqual(s, i, isProved) {
+		return
+	}
 	isUntimed := s.appendTime || p.untimed
 	if i == none && isUntimed && p.mayBeReplayed(s, transactional) {
 		return
@@ -130,38 +133,44 @@ func (p *Partition) observeOther(s *seen, transactional bool) {
 	}
 }
 
-// copyOf returns the entry of which s is certainly a copy, or none.
+// copyOf returns the entry of which s is a copy, or none.
 func (p *Partition) copyOf(s *seen) int32 {
+	i, _ := p.findCopy(s)
+	return i
+}
+
+// findCopy is copyOf. isProved is false if only the content and the timestamp show that.
+func (p *Partition) findCopy(s *seen) (i int32, isProved bool) {
 	if !p.Redirected && !s.position().after(p.last) {
 		if i := p.inPlace(s); i != none {
-			return p.originalOf(i) // a replica that has it leads again
+			return p.originalOf(i), true // a replica that has it leads again
 		}
 	}
 	if p.isTaken(s) {
-		return none
+		return none, false
 	}
 	if !p.Redirected {
 		for _, i := range p.bySequence.equal(&s.entry) {
 			if s.identity(s.appendTime).IsRetryOf(p.entries[i].identity(s.appendTime)) {
-				return p.originalOf(i)
+				return p.originalOf(i), true
 			}
 		}
 	}
 	if s.appendTime {
-		return none
+		return none, false
 	}
 	group := p.byContent.equal(&s.entry)
 	if len(group) == 0 {
-		return none
+		return none, false
 	}
-	i := p.originalOf(p.byContent.pick(group))
+	i = p.originalOf(p.byContent.pick(group))
 	e := &p.entries[i]
 	sameSession := s.producerID == e.producerID && s.producerEpoch == e.producerEpoch && (s.producerID >= 0 || s.epoch == e.epoch)
 	isLater := s.position().after(e.position()) || p.isLaterByTime(s.offset, s.timestamp, e)
 	if !p.Redirected && (sameSession || !isLater) {
-		return none // an equal record that was written in the same millisecond
+		return none, false // an equal record that was written in the same millisecond
 	}
-	return i
+	return i, false
 }
 
 // isTaken reports whether the export has found that s stands for a record which is not lost.

@@ -61,6 +61,7 @@ type Partition struct {
 	// pending has the records of each producer's open transaction that matter for a lost record if it commits.
 	pending   map[int64][]seen
 	producers map[int64]*producer
+	times     map[int64]*fixedTime
 	// lostProducers are the producer ids of the lost records; nil until it is needed.
 	lostProducers map[int64]bool
 	caughtUp      bool // Decide has been called
@@ -154,7 +155,7 @@ type mark struct {
 func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Partition, error) {
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64, reusedFrom: notReused,
 		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
-		pending: map[int64][]seen{}, producers: map[int64]*producer{}, originals: map[int32]int32{}}
+		pending: map[int64][]seen{}, producers: map[int64]*producer{}, times: map[int64]*fixedTime{}, originals: map[int32]int32{}}
 	p.Taken = o.Taken.Sorted()
 	if o.Redirected {
 		p.Taken = nil
@@ -277,6 +278,7 @@ func (p *Partition) Decide() {
 		p.caughtUp = true
 		p.acceptReplays()
 	}
+	p.acceptDistinct()
 	p.findLastValues()
 }
 

@@ -4,10 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/zeebo/xxh3"
-
 	"kafsck/cmd/kafsck-restore/lostfile"
-	"kafsck/records/receipt"
 )
 
 // deleted are the records whose cause in the export says that they may have been deleted.
@@ -35,24 +32,16 @@ func (p *Partition) holdDeleted() error {
 
 // holdIfTombstonesExpired leaves out the keys that would get a value, if the gaps of the live log are old enough to have been their tombstones.
 func (p *Partition) holdIfTombstonesExpired() error {
-	keys := map[xxh3.Uint128]bool{}
 	var newestMs int64
-	for r, err := range p.Lost.Records() {
-		if err != nil {
-			return err
-		}
+	isOfKeys, err := p.withKeysOf(func(r *lostfile.Record) bool {
 		newestMs = max(newestMs, r.Timestamp)
-		outcome, _ := p.records.Outcome(r.Index)
-		if (outcome == receipt.Missing || p.records.Waits(r.Index)) && lostfile.HasValue(r.Body) {
-			keys[xxh3.Hash128(lostfile.KeyOf(r.Body))] = true
-		}
-	}
+		return lostfile.HasValue(r.Body)
+	})
 	age := time.Now().UnixMilli() - p.Lost.LostSinceMs(newestMs)
 	retention := p.topic.Live.Number("delete.retention.ms", math.MaxInt64)
-	if len(keys) == 0 || age <= retention {
-		return nil
+	if err != nil || age <= retention {
+		return err
 	}
-	// The earlier records of such a key wait too, because one of them would otherwise become its last.
-	return p.hold(suspect{isMarked: func(r *lostfile.Record) bool { return keys[xxh3.Hash128(lostfile.KeyOf(r.Body))] },
+	return p.hold(suspect{isMarked: isOfKeys,
 		why: "They were lost " + span(age) + " ago, and the topic keeps tombstones for " + span(retention) + ". The cleaner has removed records since, so a key that was deleted in that time would come back."})
 }

@@ -108,7 +108,16 @@ func (g *Group) AtRisk() bool {
 	return g.Open() || slices.ContainsFunc(g.readers, func(x groupReader) bool { return !x.settled && x.Risk == groupreset.Open })
 }
 
-// Groups judges the groups that the export lists for the selected partitions, and adds those of r.Outdated. It changes nothing.
+// MayHaveReadOn reports whether the group is to go back only because its commit has no leader epoch. It may have read the new
+// records up to its position.
+func (g *Group) MayHaveReadOn() bool {
+	return slices.ContainsFunc(g.readers, func(x groupReader) bool {
+		isUnproved := x.Risk == groupreset.Open && x.live.Epoch < 0
+		return isUnproved && g.moveOf(&x) != nil
+	})
+}
+
+// Groups judges the groups that read the selected partitions, and adds those of r.Outdated. It changes nothing.
 func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	byID := map[cluster.Group]*Group{}
 	var groups []*Group
@@ -138,6 +147,14 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		}
 	}
 	listed := r.client.Groups(ctx)
+	unlisted, err := r.unlistedReaders(ctx, listed)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range unlisted {
+		group(x.Group, x.Kind).addReader(x.partition, x.Reader)
+		names = append(names, x.Topic)
+	}
 	if len(r.Export.CrashFiles) > 0 { // a client of any group may have run through the crash
 		for id := range listed {
 			group(id, groupreset.Consumer)

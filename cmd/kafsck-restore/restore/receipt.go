@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker/groupreset"
+	"kafsck/cmd/kafsck-restore/lostfile"
 	"kafsck/internal/lists"
 	"kafsck/records/receipt"
 )
@@ -229,7 +230,7 @@ func (p *Partition) ranges(file int) ([]receipt.Range, error) {
 				*ranges[at].To = min(record.Offset, math.MaxInt64-1) + 1
 			}
 		}
-		p.count(&ranges[at], record.Index, record.Offset)
+		p.count(&ranges[at], record)
 	}
 	// A range is complete only if the rest of its partition is, because the records of one transaction, or the values
 	// of one key, can span several ranges.
@@ -244,13 +245,16 @@ func (p *Partition) ranges(file int) ([]receipt.Range, error) {
 	return ranges, nil
 }
 
-func (p *Partition) count(r *receipt.Range, i int, old int64) {
-	outcome, now := p.outcome(i)
+func (p *Partition) count(r *receipt.Range, record *lostfile.Record) {
+	outcome, now := p.outcome(record.Index)
+	if outcome == receipt.Held && record.IsUnproved && !p.Lost.IsWithoutLeader() {
+		r.Unproved++
+	}
 	if r.Outcomes == nil {
 		r.Outcomes = map[receipt.Outcome]int64{}
 	}
 	if r.Outcomes[outcome]++; now >= 0 {
-		r.AddOffset(old, now)
+		r.AddOffset(record.Offset, now)
 	}
 }
 

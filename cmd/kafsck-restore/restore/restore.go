@@ -101,8 +101,8 @@ type Topic struct {
 	Live      *cluster.Topic
 	Compacted bool
 	Internal  bool
-	// Suspicion says why some of its records wait for the operator's answer, or is "".
-	Suspicion string
+	// Suspicions say why some of its records wait for the operator's answer.
+	Suspicions []string
 
 	// turn counts the topics of the same name whose records are sent before these.
 	turn     int

@@ -4,7 +4,10 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/zeebo/xxh3"
+
 	"kafsck/cmd/kafsck-restore/lostfile"
+	"kafsck/internal/lists"
 	"kafsck/records/receipt"
 )
 
@@ -45,6 +48,9 @@ func (r *Restore) holdSuspects() error {
 		if err := p.holdDeleted(); err != nil {
 			return err
 		}
+		if err := p.holdUnproved(); err != nil {
+			return err
+		}
 		if r.isWanted(t.Name) {
 			continue
 		}
@@ -60,27 +66,52 @@ func (r *Restore) holdSuspects() error {
 }
 
 func (p *Partition) hold(s suspect) error {
-	var list []record
-	for lost, err := range p.Lost.Records() {
-		if err != nil {
-			return err
-		}
-		hasKey := s.key == nil || s.key.Match(lostfile.KeyOf(lost.Body))
-		if hasKey && (s.isMarked == nil || s.isMarked(lost)) {
-			list = append(list, record{p, lost.Index})
-		}
-	}
-	if !slices.ContainsFunc(list, record.isUnsent) {
-		return nil
+	list, err := p.selected(func(r *lostfile.Record) bool {
+		hasKey := s.key == nil || s.key.Match(lostfile.KeyOf(r.Body))
+		return hasKey && (s.isMarked == nil || s.isMarked(r))
+	})
+	if err != nil || !slices.ContainsFunc(list, record.isUnsent) {
+		return err
 	}
 	outcome := receipt.Declined
-	if !slices.Contains(p.run.GiveUp, p.topic.Name) && !p.wasGivenUp() {
+	if !p.isGivenUp() {
 		outcome = receipt.Held
-		p.topic.Suspicion = s.why
+		p.topic.Suspicions = lists.AppendNew(p.topic.Suspicions, s.why)
 	}
 	leaveOut(list, outcome)
 	p.records.Decide()
 	return nil
+}
+
+func (p *Partition) selected(is func(*lostfile.Record) bool) (list []record, err error) {
+	for lost, err := range p.Lost.Records() {
+		if err != nil {
+			return nil, err
+		}
+		if is(lost) {
+			list = append(list, record{p, lost.Index})
+		}
+	}
+	return list, nil
+}
+
+// withKeysOf returns the test for all records of the keys that would get one of some records. A key's earlier records have to wait
+// with it, because one of them would otherwise become its last.
+func (p *Partition) withKeysOf(is func(*lostfile.Record) bool) (func(*lostfile.Record) bool, error) {
+	keys := map[xxh3.Uint128]bool{}
+	for r, err := range p.Lost.Records() {
+		if err != nil {
+			return nil, err
+		}
+		if is(r) && p.records.Unsent(r.Index) {
+			keys[xxh3.Hash128(lostfile.KeyOf(r.Body))] = true
+		}
+	}
+	return func(r *lostfile.Record) bool { return keys[xxh3.Hash128(lostfile.KeyOf(r.Body))] }, nil
+}
+
+func (p *Partition) isGivenUp() bool {
+	return slices.Contains(p.run.GiveUp, p.topic.Name) || p.wasGivenUp()
 }
 
 // wasGivenUp reports whether an earlier run on all files with the partition's records has declined some.

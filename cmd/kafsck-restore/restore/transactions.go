@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"kafsck/cmd/kafsck-restore/cluster"
@@ -10,10 +11,14 @@ import (
 // awaitTransactions finishes the partitions that wait for a transaction, provided that the transaction ends in time.
 func (r *Restore) awaitTransactions(ctx context.Context) error {
 	defer r.Progress.Waiting.Store(0)
+	blocked := map[*Partition]bool{}
+	for p := range r.All() {
+		blocked[p] = p.waits() && p.hasHanging(ctx)
+	}
 	for deadline := time.Now().Add(r.client.Patience); ; {
 		waiting := map[*Partition]bool{}
 		for p := range r.All() {
-			if p.waits() {
+			if !blocked[p] && p.waits() {
 				waiting[p] = true
 			}
 		}
@@ -37,4 +42,11 @@ func (r *Restore) awaitTransactions(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// hasHanging reports whether the records wait for a transaction that no coordinator is going to end. The live check reports an error.
+func (p *Partition) hasHanging(ctx context.Context) bool {
+	var s State
+	err := s.findHanging(ctx, p, cluster.Place{Topic: p.topic.Live, Number: p.Lost.Number})
+	return err == nil && slices.ContainsFunc(s.Hanging, func(h Hanging) bool { return p.records.Holds(h.ID) })
 }
