@@ -45,7 +45,9 @@ func (s *session) askCluster(ctx context.Context) error {
 	if b.IDKnown {
 		s.question = questionAbout(cl, b)
 		cl.Survey, err = s.survey(ctx)
-		cl.Probe = clusterOf(s.req).Prober()
+		s.fetched = clusterOf(s.req).NewBatches()
+		cl.Probe = s.fetched.Probe
+		cl.FetchLog = s.fetched.FetchLog
 	}
 	if _, isUsage := errors.AsType[*exit.UsageError](err); isUsage {
 		return err

@@ -224,6 +224,9 @@ func exportCase(ctx context.Context, a *console.App, r *request.Request, c *logd
 	s.allowTrial(ctx)
 	// The steps of the applied plans are done by the time of that check, and must not be listed again.
 	flags := r.Without(statement.Saved, statement.Applied).Flags("")
+	if r.Bootstrap != "" { // that verdict accounts for the records of the earlier exports
+		flags = r.Without(statement.Applied).Flags("")
+	}
 	confirmWith := slices.Concat(flags, s.paths.Inputs)
 	if o.Against != "" && !slices.ContainsFunc(r.Paths, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
 		confirmWith = append(confirmWith, input.NotFlag(o.Against))

@@ -22,7 +22,7 @@ const maxElections = 2
 func (x *pathRepair) askLeaders() (remove func()) {
 	batches := clusterOf(x.req).NewBatches()
 	x.plan.leaders = &repair.Leaders{Fetch: batches.Fetch, Files: batches, IsLastTry: x.elections == maxElections}
-	return func() { _ = batches.Close() } // the file has no name, and was only read
+	return batches.Close
 }
 
 // giveUpRepairs notes the logs whose repair is the cause of a failed run and that another broker leads, and reports whether there

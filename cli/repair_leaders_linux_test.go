@@ -48,8 +48,8 @@ func newLedBroker(t *testing.T, recording string) *ledBroker {
 	script := fmt.Sprintf(`#!/bin/sh
 cd %q
 case "$*" in *--version*) echo %q; exit;; esac
+case "$*" in *batches*) echo >> starts; while read -r question; do echo "$question" > questions; /bin/cat batches; done; exit;; esac
 read -r question
-case "$*" in *batches*) echo "$question" > questions; exec /bin/cat batches;; esac
 exec /bin/cat answer
 `, b.bin, fmt.Sprint("kafsck-restore ", buildinfo.This()))
 	must(t, os.WriteFile(filepath.Join(b.bin, "kafsck-restore"), []byte(script), 0o755))

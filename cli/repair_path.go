@@ -335,7 +335,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 			return err
 		}
 		opt := apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes"), Aside: x.aside}
-		askAgain(ctx, work.s, guide, &opt)
+		hasChanged := askAgain(ctx, work.s, guide, &opt)
 		if x.plan.leaders != nil {
 			opt.Fetched = x.plan.leaders.Files
 		}
@@ -345,6 +345,9 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		}
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
 			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(p, failureOf(failed), x.command())}
+		}
+		if f, isFailure := errors.AsType[*exit.Failure](err); isFailure && *hasChanged {
+			f.Steps = runbook.AfterClusterChange(x.repeat())
 		}
 		if err != nil {
 			return err

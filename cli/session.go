@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/manifestrun"
 	"kafsck/cli/metrics"
 	"kafsck/cli/request"
+	"kafsck/cli/restorer"
 	"kafsck/cli/shard"
 	"kafsck/format/restorecall"
 	"kafsck/incident"
@@ -54,8 +55,9 @@ type session struct {
 	late             []logdir.PathError
 	changed          []logdir.Note
 	isChangesChecked bool
-	// question is nil without --bootstrap-server. isUnanswered is set if the cluster could not be asked.
+	// question and fetched are nil without --bootstrap-server. isUnanswered is set if the cluster could not be asked.
 	question     *restorecall.Question
+	fetched      *restorer.Batches
 	isUnanswered bool
 	// diffRecords is nil without diff --records.
 	diffRecords *diagnosis.DiffRecords
@@ -212,6 +214,7 @@ func (s *session) close() {
 	s.progress.Finish()
 	s.c.Close()
 	s.earlier.Close()
+	s.fetched.Close()
 }
 
 // findNodeFaults gives the runbook the findings about whole nodes. They decide whether a broker may start, so it needs

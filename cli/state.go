@@ -17,7 +17,8 @@ func (s *session) openVerdict(q verdict.Question) { s.scope.Verdict = verdict.Op
 
 // ending returns what completes a verdict after its last partition.
 func (s *session) ending(findings []finding.Finding) verdict.Ending {
-	return verdict.Ending{Findings: findings, Unread: s.scope.Errors + len(s.late), Closing: s.scope.Closing, BeforeRepair: s.scope.BeforeRepair}
+	return verdict.Ending{Findings: findings, Unread: s.scope.Errors + len(s.late), Closing: s.scope.Closing, BeforeRepair: s.scope.BeforeRepair,
+		Exports: s.paths.Progress.Exports}
 }
 
 // state returns all that the steps depend on, apart from a verb's own question.

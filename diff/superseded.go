@@ -46,39 +46,52 @@ func hasAll(c Content, from int64, keys map[xxh3.Uint128]bool) bool {
 // isPlainValue reports whether a record replaces the older ones of its key, whatever follows it.
 func isPlainValue(e *entry) bool { return e.hasKey && !e.opaque && !e.Attributes.Transactional() }
 
-// LacksLatestValue reports whether some batches of another replica have a value in the gaps of a compacted log, and neither has a
-// later record of its key. It is false if a record cannot be read. The cleaner removes aborted records without a later one, so
-// those of transactions prove nothing.
-func LacksLatestValue(c Content, gaps []replica.Span, batches []batch.View) bool {
-	latest := map[xxh3.Uint128]int64{}
+// MayLackKeys reports whether some batches of another replica have a key in the gaps of a compacted log, and that log has no later
+// record of it. A tombstone counts only beside an older value. That is a reason to compare the logs, and no proof: the key may have
+// been deleted later, or its transaction aborted. gaps ascend.
+func MayLackKeys(c Content, gaps []replica.Span, batches []batch.View) bool {
+	type last struct {
+		offset int64
+		// isValue is about that record, and hasValue about the log's last one before it.
+		isValue, hasValue bool
+	}
+	keys := map[xxh3.Uint128]last{}
+	from, end := c.Bounds()
+	hasTombstone := false
 	d := batch.NewDecompressor(maxBatchBytes)
 	for _, b := range batches {
 		for r, err := range b.Records(d) {
-			if err != nil {
-				return false
-			}
-			isValue := r.Key != nil && r.Value != nil && !b.Attributes.Transactional()
-			if isValue && spans.Overlaps(gaps, r.Offset, r.Offset+1) {
-				latest[hashField(r.Key)] = r.Offset
-			} else {
-				delete(latest, hashField(r.Key))
+			switch {
+			case err != nil, b.Attributes.Control(), r.Key == nil:
+			case spans.OverlapsSorted(gaps, r.Offset, r.Offset+1):
+				keys[hashField(r.Key)] = last{offset: r.Offset, isValue: r.Value != nil}
+				hasTombstone = hasTombstone || r.Value == nil
 			}
 		}
 	}
-	if len(latest) == 0 {
+	if len(keys) == 0 {
 		return false
 	}
-	_, end := c.Bounds()
-	for e, err := range stream(c, gaps[0].To, end) {
-		if err != nil || e.opaque {
+	if !hasTombstone {
+		from = gaps[0].To
+	}
+	for e, err := range stream(c, from, end) {
+		if err != nil || len(keys) == 0 {
 			return false
 		}
-		if e.offset > latest[e.key] {
-			delete(latest, e.key)
-		}
-		if len(latest) == 0 {
-			return false
+		switch k, isInGap := keys[e.key]; {
+		case !isInGap, e.opaque, e.control:
+		case e.offset > k.offset:
+			delete(keys, e.key)
+		default:
+			k.hasValue = !e.null
+			keys[e.key] = k
 		}
 	}
-	return true
+	for _, k := range keys {
+		if k.isValue || k.hasValue {
+			return true
+		}
+	}
+	return false
 }

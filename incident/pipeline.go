@@ -66,7 +66,7 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 	}
 	crash.Find(in, p)
 	if ready && opt.Compare {
-		asked.Rule(ctx, opt, p)
+		asked.Rule(ctx, in, p)
 	}
 	return p, ready
 }

@@ -1,10 +1,8 @@
 package repair_test
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -30,18 +28,9 @@ func planWithLeader(t *testing.T, own, leaders, policy string) string {
 	inc.Clusters[0].Survey.Partitions["t-0"].Settings.CleanupPolicy = policy
 	inc.Clusters[0].Survey.Partitions["t-0"].Settings.SegmentBytes = 500
 	files := rofs.Sections{}
-	inc.Clusters[0].Probe = func(_ context.Context, q restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
-		var answer, batches bytes.Buffer
-		err := leader.Answer(&answer, &q)
-		ending, readErr := restorecall.ReadBatches(&answer, &batches, q.MaxBytes)
-		if err != nil || readErr != nil {
-			t.Fatal(err, readErr)
-		}
-		return batches.Bytes(), ending
-	}
-	fetch := func(ctx context.Context, file string, q restorecall.BatchQuestion) restorecall.Ending {
-		batches, ending := inc.Clusters[0].Probe(ctx, q)
-		files[file] = io.NewSectionReader(bytes.NewReader(batches), 0, int64(len(batches)))
+	leader.Serve(inc.Clusters[0])
+	fetch := func(ctx context.Context, file string, q restorecall.BatchQuestion) (ending restorecall.Ending) {
+		files[file], ending = inc.Clusters[0].FetchLog(ctx, q)
 		return ending
 	}
 	p, err := repair.Build(t.Context(), inc, repair.BuildOptions{Leaders: &repair.Leaders{Fetch: fetch, Files: files}})

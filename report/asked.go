@@ -13,6 +13,9 @@ type comparisonLine struct {
 	TruncatesFrom *int64 `json:"truncatesFrom,omitempty"`
 	End           int64  `json:"end"`
 	Behind        int64  `json:"behind,omitempty"`
+	KeysCompared  bool   `json:"keysCompared,omitempty"`
+	Suspicion     string `json:"suspicion,omitempty"`
+	Unproved      int64  `json:"unproved,omitempty"`
 }
 
 type backupLine struct {
@@ -30,6 +33,13 @@ func (j *JSON) comparisons(a *verdict.Asked) {
 		}
 		if x.Outcome == model.AskedTruncates {
 			l.TruncatesFrom = &x.From
+		}
+		l.KeysCompared = x.WasFetched
+		if x.Suspicion != nil {
+			l.Suspicion = string(x.Suspicion.Result)
+		}
+		if x.Unfinished != nil {
+			l.Unproved = x.Unfinished.Unproved
 		}
 		j.Line(l)
 	}

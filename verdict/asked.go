@@ -25,6 +25,8 @@ type Asked struct {
 	// Backups are those of kafsck repair on a running broker, with the moved logs that lie on other disks.
 	Backups  []logdir.OwnFile
 	Replicas []AskedReplica
+	// SafetyCopies are set by Finish.
+	SafetyCopies []SafetyCopy
 }
 
 // AskedReplica is the comparison of one replica.
@@ -83,6 +85,26 @@ func (a *Asked) Stuck() []AskedReplica {
 // WithHoleInLeader returns the replicas whose leaders lack offsets within their logs.
 func (a *Asked) WithHoleInLeader() []AskedReplica {
 	return lists.Filter(a.Replicas, func(x AskedReplica) bool { return len(x.LeaderLacks) > 0 })
+}
+
+// Suspected returns the compacted replicas whose keys may differ from those of their leaders.
+func (a *Asked) Suspected() []AskedReplica {
+	return lists.Filter(a.Replicas, func(x AskedReplica) bool { return x.Suspicion != nil })
+}
+
+// WithUnproved returns the replicas whose restore waits for a choice on transactions.
+func (a *Asked) WithUnproved() []AskedReplica {
+	return lists.Filter(a.Replicas, func(x AskedReplica) bool { return x.Unfinished != nil && x.Unfinished.Unproved > 0 })
+}
+
+// WithSkippingGroups returns the replicas in which a restore has left groups to reset.
+func (a *Asked) WithSkippingGroups() []AskedReplica {
+	return lists.Filter(a.Replicas, func(x AskedReplica) bool { return x.Unfinished != nil && len(x.Unfinished.Groups) > 0 })
+}
+
+// AwaitsRestore reports whether an export or a receipt shows work that the broker's files do not.
+func (a *Asked) AwaitsRestore() bool {
+	return len(a.OnlyInSafetyCopy())+len(a.WithUnproved())+len(a.WithSkippingGroups()) > 0
 }
 
 func (a *Asked) add(p *model.Partition) {
@@ -157,13 +179,15 @@ func (a *Asked) Throttled() map[string][]string {
 
 // status returns what the answer adds to the exit code.
 func (a *Asked) status() Status {
-	return StatusOf(len(a.With(model.AskedFollowerLonger))+len(a.Offline) > 0, a.isIncomplete())
+	return StatusOf(len(a.With(model.AskedFollowerLonger))+len(a.Offline) > 0 || a.AwaitsRestore(), a.isIncomplete())
 }
 
 // isIncomplete reports whether the answer leaves a question open.
 func (a *Asked) isIncomplete() bool {
 	lacksLogs := a.IsLocked && len(a.NotOnDisk) > 0
-	isOpen := func(x AskedReplica) bool { return !x.Outcome.IsCompared() || x.Outcome == model.AskedCatchingUp }
+	isOpen := func(x AskedReplica) bool {
+		return !x.Outcome.IsCompared() || x.Outcome == model.AskedCatchingUp || x.Suspicion != nil
+	}
 	return lacksLogs || slices.ContainsFunc(a.Replicas, isOpen)
 }
 
@@ -172,7 +196,8 @@ func (a *Asked) isIncomplete() bool {
 func (c *Case) IsDone() bool {
 	isClear := c.Class() == OK && c.Status()&Incomplete == 0
 	hasOnlyOldDoubt := slices.Equal(c.Classes(), []Class{Undetermined}) && c.OnlyCrashed()
-	return !c.LossOnly && c.Asked.IsInSync() && (isClear || hasOnlyOldDoubt)
+	isBack := c.Asked.IsInSync() && !c.Asked.AwaitsRestore() && len(c.Asked.Suspected()) == 0
+	return !c.LossOnly && isBack && (isClear || hasOnlyOldDoubt)
 }
 
 // checkpointMs is how long a broker that runs takes to write its high watermarks.

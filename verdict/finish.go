@@ -45,6 +45,8 @@ type Ending struct {
 	Unread       int
 	Closing      *Closing
 	BeforeRepair []LostTail
+	// Exports are those so far, oldest first.
+	Exports []Export
 }
 
 // Finish returns the verdict on the partitions that c has so far, and leaves c as it is.
@@ -55,6 +57,7 @@ func Finish(c *Case, e Ending) *Case {
 	v.Unread = e.Unread
 	v.Closing = e.Closing
 	v.BeforeRepair = e.BeforeRepair
+	v.Asked.weighExports(e.Exports)
 	// A fault in inputs without partitions is the better headline, but the answer stays incomplete.
 	v.status |= StatusOf(false, v.Empty)
 	v.Empty = v.Empty && !slices.ContainsFunc(e.Findings, func(f finding.Finding) bool { return f.Severity > finding.Note })

@@ -97,7 +97,8 @@ func oneDiskOf(cl *model.Cluster) (x OneDisk) {
 	}
 	b := brokers[0]
 	x.Dirs = len(b.Dirs)
-	x.IsPartial = incident.HasOtherDisks(cl, b) || slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
+	hasParts := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
+	x.IsPartial = hasParts || incident.HasOtherDisks(cl, b)
 	x.IsEntire = slices.ContainsFunc(b.Dirs, model.IsEntire)
 	x.Voting = votingOf(cl, b)
 	x.HasCleanMarker = slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
@@ -107,7 +108,7 @@ func oneDiskOf(cl *model.Cluster) (x OneDisk) {
 	x.RegistersAsClean = !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdownAs == nil || !d.CleanShutdownAs.HasBrokerEpoch })
 	x.User = userOf(b)
 	x.Survey = cl.Survey
-	if x.IsPartial {
+	if hasParts || !incident.HasAllOldDisks(cl, b) {
 		return x
 	}
 	x.Missing = missingLogs(cl, b)

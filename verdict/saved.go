@@ -76,10 +76,18 @@ type Export struct {
 	Create  steps.List
 	// NeedsNoRestore is set if it has only records that were probably deleted or aborted; see model.Missed.
 	NeedsNoRestore bool
-	// HasReaders is set if a consumer group has to be moved back after the restore.
+	// Provisional are its lost ranges if it was made without the log of some leader. It is then only a safety copy.
+	Provisional []ProvisionalRange `json:",omitempty"`
+	// HasReaders is set if a consumer group has to be moved back after the restore, or may have to be.
 	HasReaders bool
 	// Restored is set if its receipt shows that nothing is left to send, and Reset if it shows that groups were moved.
 	Restored, Reset bool
+}
+
+// ProvisionalRange is a lost range of a safety copy.
+type ProvisionalRange struct {
+	model.RecordRange
+	IsCommitted bool
 }
 
 // rangeOf describes the offsets [from, to) of a partition.

@@ -3,8 +3,10 @@
 package fetched
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
+	"math"
 
 	"kafsck/batch"
 	"kafsck/format/restorecall"
@@ -24,10 +26,7 @@ type Source func(offset int64, maxBytes int32) ([]byte, *restorecall.Ending)
 
 // Answer writes the batches of each range, and the ending. The error is that of w.
 func Answer(w io.Writer, q *restorecall.BatchQuestion, read Source) error {
-	a := &answer{w: w, read: read, room: q.MaxBytes}
-	if q.IsProbe {
-		return restorecall.WriteEnding(w, probe(q.Ranges, read))
-	}
+	a := &answer{w: w, read: read, room: q.MaxBytes, sample: cmp.Or(q.SampleBytes, math.MaxInt64)}
 	for _, r := range q.Ranges {
 		ending, err := a.add(r)
 		if err != nil {
@@ -40,33 +39,19 @@ func Answer(w io.Writer, q *restorecall.BatchQuestion, read Source) error {
 	return restorecall.WriteEnding(w, restorecall.Ending{Outcome: restorecall.Complete})
 }
 
-// probe finds the first range in which the leader has a batch, whether intact or not.
-func probe(ranges []restorecall.Range, read Source) restorecall.Ending {
-	for _, r := range ranges {
-		data, ending := read(r.From, 1)
-		switch {
-		case ending != nil:
-			return *ending
-		case len(data) <= magicAt:
-			return restorecall.Ending{Outcome: restorecall.Empty, Offset: r.From}
-		case int64(binary.BigEndian.Uint64(data)) < r.To:
-			return restorecall.Ending{Outcome: restorecall.Found, Offset: r.From}
-		}
-	}
-	return restorecall.Ending{Outcome: restorecall.Complete}
-}
-
 type answer struct {
 	w    io.Writer
 	read Source
-	room int64
+	// room limits the answer, and sample each range.
+	room, sample int64
 	// next is the offset after the last batch that was written.
 	next int64
 }
 
 // add writes the batches of one range. It returns nil if they are complete.
 func (a *answer) add(r restorecall.Range) (*restorecall.Ending, error) {
-	for size := int32(firstBytes); a.next < r.To; size = min(2*size, mostBytes) {
+	before := a.room
+	for size := int32(firstBytes); a.next < r.To && before-a.room < a.sample; size = min(2*size, mostBytes) {
 		offset := max(a.next, r.From)
 		data, ending := a.read(offset, size)
 		if ending != nil {

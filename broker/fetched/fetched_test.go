@@ -27,22 +27,13 @@ func withMagic(data []byte, magic byte) []byte {
 	return data
 }
 
-func TestProbeFindsTheFirstRangeWithABatch(t *testing.T) {
-	responses := map[int64][]byte{2: pair(6), 8: pair(10), 12: {}}
-	for want, ranges := range map[restorecall.Ending][]restorecall.Range{
-		{Outcome: restorecall.Complete}:          {{From: 2, To: 6}, {From: 8, To: 10}},
-		{Outcome: restorecall.Found, Offset: 8}:  {{From: 2, To: 6}, {From: 8, To: 11}},
-		{Outcome: restorecall.Empty, Offset: 12}: {{From: 12, To: 14}},
-	} {
-		got := probe(ranges, func(offset int64, maxBytes int32) ([]byte, *restorecall.Ending) {
-			if maxBytes > 1 {
-				t.Errorf("a probe asks for %d bytes", maxBytes)
-			}
-			return responses[offset], nil
-		})
-		if got != want {
-			t.Errorf("%v: got %+v, want %+v", ranges, got, want)
-		}
+func TestASampleTakesTheBeginningOfEachRange(t *testing.T) {
+	q := &restorecall.BatchQuestion{Ranges: []restorecall.Range{{From: 0, To: 10}, {From: 20, To: 30}}, MaxBytes: 1000, SampleBytes: 1}
+	var answer, got bytes.Buffer
+	err := Answer(&answer, q, func(offset int64, _ int32) ([]byte, *restorecall.Ending) { return pair(offset), nil })
+	ending, readErr := restorecall.ReadBatches(&answer, &got, q.MaxBytes)
+	if err != nil || readErr != nil || ending.Outcome != restorecall.Complete || !bytes.Equal(got.Bytes(), slices.Concat(pair(0), pair(20))) {
+		t.Errorf("got %+v and %d bytes: %v, %v", ending, got.Len(), err, readErr)
 	}
 }
 

@@ -132,6 +132,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *model.Partition, out *inve
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, which kafsck loss does not count as a loss either
 	}
+	if p.Ruling.Outline != nil && len(p.Live())+len(p.Losses) == 0 {
+		return nil // the partition has moved to other brokers, and its leader has all that is left of it here
+	}
 	x.app.Fail(verdict.HotCopyStatus(p))
 	if p.IsDestroyed() {
 		x.describeDestroyed(ctx, p)
@@ -158,9 +161,11 @@ func (x *Exporter) exportLost(ctx context.Context, p *model.Partition, out *inve
 		described.LeaderEpoch = &last.LeaderEpoch
 	}
 	describeRunningLeader(p, a, described)
+	text.IsSafetyCopy = text.IsSafetyCopy || (described.WithoutLeader && model.AnyCounts(p.Losses))
 	if !text.Redacted {
 		described.Groups = x.Inc.GroupReaders(ctx, p)
 		described.Resumed = x.Inc.Groups(ctx).Resumed(p)
+		x.settledReaders(p, described)
 	}
 	defer func() {
 		described.Records = out.Records
@@ -208,7 +213,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *model.Partition, out *inve
 		c, remote := copyWithRecords(p, l, o.Brokers...)
 		switch {
 		case c != nil:
-			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedAll))
+			r := rangeOf(l, receipt.SavedAll)
+			r.IsTail = isTruncatedTail(p, l)
+			described.Ranges = append(described.Ranges, r)
 		case remote:
 			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedPart))
 			a.Untold++
@@ -275,7 +282,14 @@ func (x *Exporter) writeLost(ctx context.Context, p *model.Partition, out *inven
 		against.From = log.Log.LogEndOffset
 		unread = replica.Span{To: log.Log.LogEndOffset}
 	}
-	wanted := x.withOwnMarkers(ctx, p, sources)
+	keeps := x.withOwnMarkers(ctx, p, sources)
+	wanted := func(s *export.Source, r *export.Record) bool {
+		isKept := keeps(s, r)
+		if isKept {
+			noteUnproved(p, described, r)
+		}
+		return isKept
+	}
 	x.setWindow(ctx, sources, wanted)
 	records := compare(ctx, sources, wanted, against)
 	return x.write(p, out, notComparedIn(unread, records), sources...)

@@ -16,6 +16,7 @@ func (x *Exporter) findPipelines(ctx context.Context) {
 	if x.o.isForRestore() {
 		x.app.ComplainAll(x.trace.Errors) // the pipelines are undecided then, which makes the restore ask
 		x.pipelines = x.trace.Pipelines
+		x.dropProved()
 		// A plan may have truncated output that an earlier export has. The steps restore that export too, with its own
 		// rewinds, and these would write the saved output a second time.
 		if slices.ContainsFunc(x.appliedPlans(), runbook.Planned.NeedsItsExport) {

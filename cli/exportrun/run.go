@@ -12,6 +12,7 @@ import (
 	"kafsck/cli/dump"
 	"kafsck/format/bundle"
 	"kafsck/incident"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
@@ -33,6 +34,7 @@ type Exporter struct {
 	Source
 	app     *console.App
 	o       *Options
+	known   *knownfile.List
 	target  *Target
 	judge   *txns.TransactionJudge
 	ranges  search.Log
@@ -85,7 +87,7 @@ type Source struct {
 // New validates --where and --against, and sets the options in opt that the export needs for
 // opening the incident.
 func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Exporter, err error) {
-	x = &Exporter{app: t.App, o: o, ranges: o.Ranges(), target: t, removedTopics: map[string]bool{}}
+	x = &Exporter{app: t.App, o: o, known: opt.Known, ranges: o.Ranges(), target: t, removedTopics: map[string]bool{}}
 	if o.Format == FormatCSV && o.Out == "" && t.App.JSON {
 		return nil, exit.Usagef("--format csv and --json both write to standard output").Hint("give --out FILE for the CSV")
 	}

@@ -17,6 +17,8 @@ import (
 
 	"kafsck/broker/groupreset"
 	"kafsck/format/textfile"
+	"kafsck/incident/commitment"
+	"kafsck/incident/model"
 	"kafsck/internal/jsondepth"
 	"kafsck/internal/parse"
 	"kafsck/internal/steps"
@@ -97,6 +99,11 @@ func newSavedFile(path string) *SavedFile {
 func (x *SavedFile) finish() {
 	for i := range x.described {
 		x.addDescription(&x.described[i])
+	}
+	if slices.ContainsFunc(x.described, func(line exportLine) bool { return line.WithoutLeader && len(line.Ranges) > 0 }) {
+		for i := range x.described {
+			x.addProvisional(&x.described[i])
+		}
 	}
 	var none verdict.Saved
 	describesLoss := x.HasReaders || !none.Has(x.NoCopy) || !none.Has(x.Tried)
@@ -248,7 +255,7 @@ func (x *SavedFile) addDescription(line *exportLine) {
 		x.Removed = true
 		x.Topics = append(x.Topics, [2]string{parse.Topic(line.Partition), id})
 	}
-	x.HasReaders = x.HasReaders || slices.ContainsFunc(line.Groups, groupreset.Reader.AtRisk)
+	x.HasReaders = x.HasReaders || line.MayLackGroups || slices.ContainsFunc(line.Groups, groupreset.Reader.AtRisk)
 	if line.Records != x.countOf(line.Partition, id) {
 		return // someone has removed lines
 	}
@@ -273,6 +280,18 @@ func (x *SavedFile) addDescription(line *exportLine) {
 			case !dense && r.Records != nil:
 				x.Records.Of(line.Partition, id).Add(epoch, *r.From, *r.To)
 			}
+		}
+	}
+}
+
+// addProvisional adds the lost ranges of a partition that a restore would send.
+func (x *SavedFile) addProvisional(line *exportLine) {
+	for _, r := range line.Ranges {
+		isSaved := r.Saved == receipt.SavedAll && r.From != nil && r.To != nil
+		isLoss := !r.IsTail && r.Committed != string(commitment.No)
+		if isSaved && isLoss && !verdict.IsInternal(parse.Topic(line.Partition)) {
+			lost := model.RecordRange{Partition: line.Partition, TopicID: *cmp.Or(line.TopicID, new("")), Epochs: r.Epochs, From: *r.From, To: *r.To}
+			x.Provisional = append(x.Provisional, verdict.ProvisionalRange{RecordRange: lost, IsCommitted: r.Committed == string(commitment.Yes)})
 		}
 	}
 }

@@ -2,13 +2,12 @@ package restorer
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"sync/atomic"
+	"sync"
 	"syscall"
 	"time"
 
@@ -17,17 +16,25 @@ import (
 	"kafsck/internal/rofs"
 )
 
-// maxFetched limits what one repair keeps in its temporary file. Anything below 2 GiB fits into one segment.
+// maxFetched limits what one command keeps in its temporary file. Anything below 2 GiB fits into one segment.
 const maxFetched = 2<<30 - 1
 
+// probeTime limits a question whose answer stays in memory.
+const probeTime = 3 * restorecall.AnswerTime
+
 // Batches fetches parts of the leaders' logs, and keeps them until Close. They are records, so they lie in one file that only its
-// owner can read, and that has no name.
+// owner can read, and that has no name. Probe and FetchLog may be called concurrently.
 type Batches struct {
+	// Sections has the files of Fetch.
 	rofs.Sections
 	cluster Cluster
+
+	mu      sync.Mutex
+	fetcher *fetcher // nil until the first question
 	file    *outfile.Scratch
 	size    int64
-	// spent is the time of all fetches, and failure is set once the program has not answered. Either ends the asking.
+	// spent is the time of all fetches, and failure is set once the program has not answered. Either ends the asking, so that
+	// thousands of logs do not wait one after the other.
 	spent   time.Duration
 	failure string
 }
@@ -35,39 +42,54 @@ type Batches struct {
 // NewBatches returns an empty store.
 func (c Cluster) NewBatches() *Batches { return &Batches{Sections: rofs.Sections{}, cluster: c} }
 
-// Close removes the batches.
-func (b *Batches) Close() error {
-	if b.file == nil {
-		return nil
+// Close removes the batches. b may be nil.
+func (b *Batches) Close() {
+	if b == nil {
+		return
 	}
-	return b.file.Close()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.stopFetcher()
+	if b.file != nil {
+		_ = b.file.Close() // it has no name, and was only read
+	}
+}
+
+func (b *Batches) stopFetcher() {
+	if b.fetcher != nil {
+		b.fetcher.stop()
+		b.fetcher = nil
+	}
+}
+
+// Probe returns the batches of a small answer, as far as they have arrived.
+func (b *Batches) Probe(ctx context.Context, q restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var batches bytes.Buffer
+	ending := b.ask(ctx, q, &batches, probeTime)
+	return batches.Bytes(), ending
 }
 
 // Fetch adds a file with the answer to a question, if that is complete.
 func (b *Batches) Fetch(ctx context.Context, file string, q restorecall.BatchQuestion) restorecall.Ending {
-	if b.failure != "" {
-		return restorecall.Ending{Outcome: restorecall.Failed, Failure: b.failure}
+	batches, ending := b.FetchLog(ctx, q)
+	if batches != nil {
+		b.Sections[file] = batches
 	}
-	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, restorecall.FetchTime-b.spent)
-	defer cancel()
-	ending, err := b.fetch(ctx, file, &q)
-	b.spent += time.Since(began)
-	if err == nil {
-		return ending
-	}
-	b.failure = err.Error()
-	if ctx.Err() != nil {
-		b.failure = fmt.Sprint("the batches did not arrive within ", restorecall.FetchTime)
-	}
-	return restorecall.Ending{Outcome: restorecall.Failed, Failure: b.failure}
+	return ending
 }
 
-func (b *Batches) fetch(ctx context.Context, file string, q *restorecall.BatchQuestion) (ending restorecall.Ending, err error) {
+// FetchLog returns the answer to a question if that is complete, and otherwise nil.
+func (b *Batches) FetchLog(ctx context.Context, q restorecall.BatchQuestion) (*io.SectionReader, restorecall.Ending) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if b.file == nil {
-		if b.file, err = outfile.NewScratch(""); err != nil {
-			return ending, fmt.Errorf("%w; TMPDIR chooses that folder", err)
+		file, err := outfile.NewScratch("")
+		if err != nil {
+			return nil, failed(err.Error() + "; TMPDIR chooses that folder")
 		}
+		b.file = file
 	}
 	q.MaxBytes = min(q.MaxBytes, maxFetched-b.size)
 	free, isKnown := outfile.FreeSpace(os.TempDir())
@@ -76,61 +98,59 @@ func (b *Batches) fetch(ctx context.Context, file string, q *restorecall.BatchQu
 		q.MaxBytes = free / 2
 	}
 	out := io.NewOffsetWriter(b.file, b.size)
-	ending, err = b.cluster.batches(ctx, q, out)
-	if errors.Is(err, syscall.ENOSPC) || (ending.Outcome == restorecall.TooLarge && isLimitedByDisk) {
-		return restorecall.Ending{Outcome: restorecall.Failed, Failure: os.TempDir() + " has no room for them; TMPDIR chooses that folder"}, nil
+	ending := restorecall.Ending{Outcome: restorecall.TooLarge}
+	if q.ExpectedBytes <= q.MaxBytes {
+		ending = b.ask(ctx, q, out, restorecall.FetchTime)
 	}
-	if err != nil || ending.Outcome != restorecall.Complete {
-		return ending, err // the next answer overwrites this one
+	if ending.Outcome == restorecall.TooLarge && isLimitedByDisk {
+		return nil, noRoom()
 	}
-	written, err := out.Seek(0, io.SeekCurrent)
-	b.Sections[file] = io.NewSectionReader(b.file, b.size, written)
+	if ending.Outcome != restorecall.Complete {
+		return nil, ending // the next answer overwrites this one
+	}
+	written, _ := out.Seek(0, io.SeekCurrent) // only a negative offset fails
 	b.size += written
-	return ending, err
+	return io.NewSectionReader(b.file, b.size-written, written), ending
 }
 
-// probeTime limits one question of Prober.
-const probeTime = 3 * restorecall.AnswerTime
+func failed(why string) restorecall.Ending {
+	return restorecall.Ending{Outcome: restorecall.Failed, Failure: why}
+}
 
-// Prober returns the function for questions whose answers fit into memory. It may be called concurrently. Once the program
-// has not answered, it asks no more, so that thousands of logs do not wait one after the other.
-func (c Cluster) Prober() func(context.Context, restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
-	var hasFailed atomic.Bool
-	return func(ctx context.Context, q restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
-		if !hasFailed.Load() {
-			ctx, cancel := context.WithTimeout(ctx, probeTime)
-			defer cancel()
-			var batches bytes.Buffer
-			if ending, err := c.batches(ctx, &q, &batches); err == nil {
-				return batches.Bytes(), ending
-			}
-			hasFailed.Store(true)
-		}
-		return nil, restorecall.Ending{Outcome: restorecall.Failed}
+func noRoom() restorecall.Ending {
+	return failed(os.TempDir() + " has no room for them; TMPDIR chooses that folder")
+}
+
+// ask copies the batches of one answer to out.
+func (b *Batches) ask(ctx context.Context, q restorecall.BatchQuestion, out io.Writer, limit time.Duration) (ending restorecall.Ending) {
+	if b.failure != "" {
+		return failed(b.failure)
 	}
-}
-
-// batches copies the batches of one answer to out.
-func (c Cluster) batches(ctx context.Context, q *restorecall.BatchQuestion, out io.Writer) (ending restorecall.Ending, err error) {
-	ctx, cancel := context.WithCancel(ctx)
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, min(limit, restorecall.FetchTime-b.spent))
 	defer cancel()
-	var stderr bytes.Buffer
-	cmd, err := c.command(ctx, restorecall.WantBatches, q, &stderr)
-	if err != nil {
-		return ending, err
+	var err error
+	if b.fetcher == nil {
+		b.fetcher, err = b.cluster.startFetcher()
 	}
-	answer, err := cmd.StdoutPipe()
-	if err != nil {
-		return ending, err
+	if err == nil {
+		ending, err = b.fetcher.ask(ctx, q, out)
 	}
-	if err := cmd.Start(); err != nil {
-		return ending, err
+	b.spent += time.Since(began)
+	if err == nil && ending.Outcome == restorecall.TooLarge { // the rest of that answer may still come
+		b.stopFetcher()
 	}
-	ending, err = restorecall.ReadBatches(answer, out, q.MaxBytes)
-	cancel()
-	_ = cmd.Wait() // the answer says how it has ended
-	if errors.Is(err, restorecall.ErrNoEnding) {
-		err = errors.New(cmp.Or(lastComplaint(stderr.String()), Program+" has ended without a result"))
+	if err == nil {
+		return ending
 	}
-	return ending, err
+	b.fetcher = nil
+	switch {
+	case errors.Is(err, syscall.ENOSPC):
+		return noRoom()
+	case ctx.Err() != nil:
+		b.failure = fmt.Sprint("the batches did not arrive within ", limit)
+	default:
+		b.failure = err.Error()
+	}
+	return failed(b.failure)
 }

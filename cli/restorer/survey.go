@@ -27,11 +27,11 @@ type Cluster struct {
 // graceTime is how much longer than its own limit the program gets.
 const graceTime = 5 * time.Second
 
-// command prepares the call that wants some answer to a question.
-func (c Cluster) command(ctx context.Context, want string, question any, stderr io.Writer) (*exec.Cmd, error) {
+// command prepares the call that wants some answer, and returns its standard input too.
+func (c Cluster) command(ctx context.Context, want string, stderr io.Writer) (*exec.Cmd, io.Writer, error) {
 	path, err := Find(ctx, c.Version)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	args := []string{"--" + restorecall.Flag, want, "--bootstrap-server", c.Bootstrap}
 	if c.CommandConfig != "" {
@@ -41,11 +41,12 @@ func (c Cluster) command(ctx context.Context, want string, question any, stderr 
 	cmd.Stderr = stderr
 	cmd.WaitDelay = time.Second
 	stdin, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, err
-	}
-	go func() { _ = json.NewEncoder(stdin).Encode(question) }() // a program that does not read it says why
-	return cmd, nil
+	return cmd, stdin, err
+}
+
+// send does not wait, because a program that does not read the question says why.
+func send(stdin io.Writer, question any) {
+	go func() { _ = json.NewEncoder(stdin).Encode(question) }()
 }
 
 // Survey asks the cluster about one broker. The error is an *exit.UsageError if the address or the properties are wrong.
@@ -53,10 +54,11 @@ func (c Cluster) Survey(ctx context.Context, q *restorecall.Question) (*restorec
 	ctx, cancel := context.WithTimeout(ctx, restorecall.SurveyTime+graceTime)
 	defer cancel()
 	var stderr bytes.Buffer
-	cmd, err := c.command(ctx, restorecall.WantSurvey, q, &stderr)
+	cmd, stdin, err := c.command(ctx, restorecall.WantSurvey, &stderr)
 	if err != nil {
 		return nil, err
 	}
+	send(stdin, q)
 	out, err := cmd.Output()
 	survey := new(restorecall.Survey)
 	switch complaint := lastComplaint(stderr.String()); {

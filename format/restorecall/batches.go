@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
-// WantBatches is the value of Flag that asks a leader for some batches. The BatchQuestion is the first value on the standard
-// input. The answer is a series of parts, each of which is a line of JSON and the bytes that it announces.
+// WantBatches is the value of Flag that asks a leader for some batches. Each value on the standard input is a BatchQuestion, so
+// that one process and one connection serve all logs of a broker. An answer is a series of parts, each of which is a line of JSON and
+// the bytes that it announces.
 const WantBatches = "batches"
 
-// FetchTime limits all that one repair fetches.
+// FetchTime limits all that one command fetches.
 const FetchTime = 5 * time.Minute
 
 // BatchQuestion asks the leader that a survey has named for parts of its log.
@@ -25,10 +26,12 @@ type BatchQuestion struct {
 	// Ranges ascend.
 	Ranges   []Range
 	MaxBytes int64
+	// ExpectedBytes lets the caller refuse a question before anything is fetched. It is 0 if that size is not known.
+	ExpectedBytes int64 `json:"-"`
 	// IsTiered is set if the leader may have to read remote storage, which can take several requests.
 	IsTiered bool `json:",omitempty"`
-	// IsProbe asks for no batches, but only for the first range in which the leader has one. The answer is Found, or else Complete.
-	IsProbe bool `json:",omitempty"`
+	// SampleBytes, unless 0, ends each range once the answer has that many bytes of it.
+	SampleBytes int64 `json:",omitempty"`
 }
 
 // Range is the offsets [From, To).
@@ -46,7 +49,6 @@ const (
 	NotServed     Outcome = "not-served" // Ending.Offset is outside what it gives to a consumer
 	Empty         Outcome = "empty"      // the leader sends neither a batch nor an error for Ending.Offset
 	Throttled     Outcome = "throttled"  // a quota withholds its responses
-	Found         Outcome = "found"      // it has a batch in the range that begins at Ending.Offset
 	OldFormat     Outcome = "old-format"
 	TooLarge      Outcome = "too-large"
 	Failed        Outcome = "failed"
@@ -85,7 +87,7 @@ var ErrNoEnding = errors.New("the answer is incomplete")
 
 // ReadBatches copies the batches of an answer to out, up to a limit. Any error but ErrNoEnding is that of out.
 func ReadBatches(answer io.Reader, out io.Writer, limit int64) (Ending, error) {
-	r := bufio.NewReader(answer)
+	r := bufio.NewReader(answer) // it reads no further if answer is such a reader already
 	for {
 		var p part
 		line, err := r.ReadSlice('\n')

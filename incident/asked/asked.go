@@ -1,5 +1,5 @@
 // Package asked takes the leader of a partition from the running cluster, and relates the one replica among the inputs to it. It
-// has only the epochs and offsets of the other replicas, and none of their batches. Package loss judges the records.
+// has the epochs and offsets of the other replicas, and fetches batches only for a compacted log. Package loss judges the records.
 package asked
 
 import (
@@ -11,25 +11,24 @@ import (
 	"kafsck/format/restorecall"
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
+	"kafsck/incident/knownfile"
 	"kafsck/incident/model"
 	"kafsck/incident/needs"
 	"kafsck/internal/lists"
-	"kafsck/internal/spans"
 	"kafsck/logdir"
-	"kafsck/records/receipt"
-	"kafsck/replica"
 )
 
 // comparison is one replica, and the state of its partition.
 type comparison struct {
 	*model.Asked
+	in  *model.Inputs // nil in Report
 	opt *model.Options
 	p   *model.Partition
 	own *model.Copy
 }
 
 // Rule sets p.Asked. If a leader has answered, that replaces the ruling, which the broker's own metadata may have outlived.
-func Rule(ctx context.Context, opt *model.Options, p *model.Partition) {
+func Rule(ctx context.Context, in *model.Inputs, p *model.Partition) {
 	live := p.ReadableLive()
 	if p.Cluster.Survey == nil || p.Ruling.Removed {
 		return
@@ -46,7 +45,7 @@ func Rule(ctx context.Context, opt *model.Options, p *model.Partition) {
 	own := live[0]
 	end := own.Log.LogEndOffset
 	p.Asked = &model.Asked{State: state, From: end, End: end, Epoch: -1, LogDir: own.Log.Partition.LogDir.Path, Bytes: own.Log.Bytes}
-	c := &comparison{Asked: p.Asked, opt: opt, p: p, own: own}
+	c := &comparison{Asked: p.Asked, in: in, opt: in.Options, p: p, own: own}
 	c.Outcome = c.outcome()
 	switch {
 	case c.Outcome == model.AskedOtherTopic && !c.neverFetches():
@@ -56,11 +55,24 @@ func Rule(ctx context.Context, opt *model.Options, p *model.Partition) {
 		follow(p, state, own)
 	default:
 		follow(p, state, nil)
-		c.findHole(ctx)
+		c.compareKeys(ctx)
 		c.findRefusedBatch(ctx)
-		p.Ruling.Outline = outlineOf(p, state, own, c.From)
 		c.LeaderLacks = leaderLacks(p, state, own, c.From)
+		if c.IsSynced() && c.isIntact() {
+			p.Ruling.LeaderCopy = own
+		} else {
+			p.Ruling.Outline = outlineOf(p, state, own, c.From)
+		}
 	}
+	c.StandsForLeader = c.IsSynced() && p.Ruling.LeaderCopy == own
+}
+
+// isIntact reports whether the replica's batches can stand for the leader's. Its gaps and its damage would be its own.
+func (c *comparison) isIntact() bool {
+	log := c.own.Log
+	hasHole := c.HoleFrom != nil || len(c.LeaderLacks) > 0 || log.Anomalies.Any(log.IsUnexplainedGap)
+	beginsLate := log.LogStartOffset > c.State.Log.Start && !c.isDeletedByKafka(c.own.Extent().Local)
+	return !hasHole && !beginsLate && !model.HasUnreadableBytes(c.own)
 }
 
 // follow makes the cluster's leader that of a partition. own is its replica if that is among the inputs.
@@ -83,8 +95,14 @@ func Report(opt *model.Options, p *model.Partition) {
 			Summary: fmt.Sprintf("it has the topic id %s, and the cluster has %s, so the broker never fetches this partition", p.TopicID, c.State.TopicID)})
 	}
 	c.NeverSaved = c.neverSaved()
+	c.Unfinished = c.unfinishedRestore()
+	// The restored records can have taken the offsets of the lost ones, which then no longer look lost.
+	c.HadUncleanElection = c.HadUncleanElection && !slices.ContainsFunc(c.knownFiles(), func(f *knownfile.Partition) bool { return len(f.Ranges) > 0 })
+	for held := range p.ReadableCopies {
+		c.Shown = append(c.Shown, held.Log.Lineage...)
+	}
 	if c.IsSynced() {
-		c.excuseIgnoredFiles()
+		c.excuseLasting()
 	}
 	if c.Outcome.HasLeader() {
 		c.compareStart()
@@ -96,31 +114,27 @@ func Report(opt *model.Options, p *model.Partition) {
 		if c.RefusesFirstBatch || (hasFailed && !c.own.Broker.Is(c.State.Leader)) {
 			c.own.AtStart = model.KeepsDamage
 		}
+		if slices.ContainsFunc(p.Findings, isMissed) {
+			c.own.AtStart = max(c.own.AtStart, model.KeepsHole)
+		}
 		c.IsKept = slices.ContainsFunc(c.own.Log.Partition.Prestart, c.hasTruncatedPart)
 	}
 }
 
-// excuseIgnoredFiles makes notes of the warnings about files that the running broker replaces or ignores. No step would remove
-// them, so they would withhold DONE until retention does.
-func (c *comparison) excuseIgnoredFiles() {
+func isMissed(f finding.Finding) bool {
+	return f.Code == finding.MissedTombstone || f.Code == finding.MissedMarker
+}
+
+// excuseLasting makes notes of the warnings about files that the running broker replaces or ignores, and about the sequence numbers
+// that it has copied from its leader. No step would remove them, so they would withhold DONE until retention does.
+func (c *comparison) excuseLasting() {
 	for f := range lists.Pointers(c.p.Findings) {
-		if f.Severity == finding.Warning && needs.ExceptionOf(f.Code) == needs.IfTiered && needs.Of(f) == needs.None {
+		isOfSequence := slices.Contains([]finding.Code{finding.SequenceGap, finding.SequenceRepeat, finding.SequenceStart}, f.Code)
+		isLasting := isOfSequence || needs.ExceptionOf(f.Code) == needs.IfTiered
+		if f.Severity == finding.Warning && isLasting && needs.Of(f) == needs.None {
 			f.Severity = finding.Note
 		}
 	}
-}
-
-// neverSaved returns the lost offsets that a restore could not send. The files that showed them may be gone by now.
-func (c *comparison) neverSaved() (list []replica.Span) {
-	for _, file := range c.opt.Known.Of(c.p.Cluster.ID, c.p.TopicID, c.p.Name) {
-		for _, r := range file.Ranges {
-			isBounded := r.From != nil && r.To != nil
-			if isBounded && r.Receipt != nil && r.Receipt.Saved == receipt.NoCopy {
-				list = append(list, replica.Span{From: *r.From, To: *r.To})
-			}
-		}
-	}
-	return spans.Merge(list)
 }
 
 func (c *comparison) outcome() model.Outcome {

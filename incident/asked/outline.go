@@ -44,15 +44,18 @@ func outlineOf(p *model.Partition, s *restorecall.Partition, own *model.Copy, sh
 	dir := &logdir.Partition{Topic: p.Topic, Partition: p.Number, LogDir: new(logdir.LogDir)}
 	log := &replica.Log{Source: replica.Source{Partition: dir, State: replica.Live}, LogStartOffset: listedStart(s.Log), LogEndOffset: epochs.End,
 		Checkpoint: epochs.Checkpoint, Loaded: epochs.Checkpoint, Lineage: epochs.Extended().Batches}
-	// The answer is newer than any file.
-	disk := &model.Disk{Activity: activity.AtRest, Newest: time.UnixMilli(math.MaxInt64 / 2)}
-	outline := &model.Copy{Index: -1, Broker: model.NodeRef(s.Leader), State: replica.Live, Log: log, Disk: disk, End: model.EndFinal, Clipped: true, IsOutline: true}
+	outline := &model.Copy{Index: -1, Broker: model.NodeRef(s.Leader), State: replica.Live, Log: log, Disk: newestDisk(), End: model.EndFinal, Clipped: true, IsOutline: true}
 	if own == nil {
 		own = &model.Copy{Log: &replica.Log{Source: log.Source}}
 	}
 	outline.Override = predict.Clip(p, own, sharedEnd).Override
 	logstart.Judge(p, outline)
 	return outline
+}
+
+// newestDisk stands for the disk of a leader, whose answer is newer than any file.
+func newestDisk() *model.Disk {
+	return &model.Disk{Activity: activity.AtRest, Newest: time.UnixMilli(math.MaxInt64 / 2)}
 }
 
 // listedStart returns where the leader's log begins by its epochs. Kafka shortens those with the log, so they begin earlier only
@@ -72,8 +75,7 @@ func leaderLacks(p *model.Partition, s *restorecall.Partition, own *model.Copy, 
 	if listedStart(s.Log) < s.Log.Start {
 		holes = append(holes, replica.Span{From: listedStart(s.Log), To: s.Log.Start})
 	}
-	wasFetched := slices.ContainsFunc(own.Log.Partition.Prestart, func(end *logdir.Partition) bool { return end.Origin.IsMoved })
-	if !wasFetched || len(own.Log.Damage(true)) > 0 {
+	if !own.WasMovedAside() || len(own.Log.Damage(true)) > 0 {
 		return holes
 	}
 	for _, a := range own.Log.Anomalies.Kept {

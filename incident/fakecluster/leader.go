@@ -1,6 +1,8 @@
 package fakecluster
 
 import (
+	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -10,6 +12,7 @@ import (
 	"kafsck/broker/fetched"
 	"kafsck/format/checkpoint"
 	"kafsck/format/restorecall"
+	"kafsck/incident/model"
 	"kafsck/logdir"
 )
 
@@ -68,6 +71,21 @@ func (l *Leader) Answer(w io.Writer, q *restorecall.BatchQuestion) error {
 		l.Sent += int64(len(data))
 		return data, ending
 	})
+}
+
+// Serve lets the leader answer a cluster's questions about batches.
+func (l *Leader) Serve(cl *model.Cluster) {
+	cl.Probe = func(_ context.Context, q restorecall.BatchQuestion) ([]byte, restorecall.Ending) {
+		var answer, batches bytes.Buffer
+		l.c.must(l.Answer(&answer, &q))
+		ending, err := restorecall.ReadBatches(&answer, &batches, q.MaxBytes)
+		l.c.must(err)
+		return batches.Bytes(), ending
+	}
+	cl.FetchLog = func(ctx context.Context, q restorecall.BatchQuestion) (*io.SectionReader, restorecall.Ending) {
+		batches, ending := cl.Probe(ctx, q)
+		return io.NewSectionReader(bytes.NewReader(batches), 0, int64(len(batches))), ending
+	}
 }
 
 // read returns bytes of one segment, as LocalLog.read does. It checks no CRC.

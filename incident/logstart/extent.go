@@ -129,7 +129,7 @@ func (p partition) judgeLine(c *model.Copy) extent.Claim {
 func (p partition) cleanedPart(c *model.Copy) extent.Claim {
 	switch {
 	case p.HoleOf(c) != nil:
-		return extent.Claim{Offset: *p.HoleOf(c), Strength: extent.Proved, Why: "the leader has batches in the gap there"}
+		return extent.Claim{Offset: *p.HoleOf(c), Strength: extent.Proved, Why: "the leader has the latest value of a key in the gap there"}
 	case p.Compacted() && !p.Ruling.PolicyDoubted:
 		return extent.Claim{Offset: math.MaxInt64, Strength: extent.Proved, Why: "the topic is compacted"}
 	case p.Compacted():

@@ -213,6 +213,9 @@ func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
 			g.Reason, g.Unsure = diff.Other, false
 		}
 	}
+	if lacksValuesByItself(p, leader) {
+		list = lists.Without(list, func(g diff.Gone) bool { return g.Reason == diff.Latest })
+	}
 	if list, err = (cleaning.Pair{Partition: p, Log: leader, Holder: h}).Unexplained(list); err != nil {
 		return nil, err
 	}

@@ -44,6 +44,12 @@ func goneBesideOutline(p *model.Partition, outline, holder *model.Copy) ([]diff.
 	return gone, nil
 }
 
+// lacksValuesByItself reports whether a value that a compacted replica once had, and lacks now in the same history, shows no loss of
+// the partition. Its own cleaner may be ahead of the leader's, and a log that was moved aside may have missed the tombstone.
+func lacksValuesByItself(p *model.Partition, c *model.Copy) bool {
+	return p.Asked.IsSynced() && c == p.Ruling.LeaderCopy && (c.Broker != *p.Ruling.Leader || c.WasMovedAside())
+}
+
 // inOtherEpochs returns a holder's offsets at which the leader has another epoch, or has ended.
 func inOtherEpochs(p *model.Partition, outline, holder *model.Copy, from int64) (gone []diff.Gone) {
 	leader := outline.Log

@@ -127,7 +127,7 @@ func MayHaveFetchedGap(p *model.Partition, c *model.Copy) bool {
 	if !p.Compacted() || c.Log.Anomalies.Counts[anomaly.Gap] == 0 {
 		return false
 	}
-	return slices.ContainsFunc(absencesOf(p, c, c), func(a absence) bool { return a.isTooLong() && !a.isOngoing && !a.beganEmpty })
+	return hasCaughtUpLate(p, c)
 }
 
 // ExpiredBeforeMs returns the time before which a tombstone may have expired on some replica.
@@ -137,4 +137,13 @@ func ExpiredBeforeMs(p *model.Partition) (ms int64) {
 		ms = max(ms, newestMs(p, c)-retention)
 	}
 	return ms
+}
+
+// MayHaveMissedAny is like MayHaveFetchedGap, but counts every sign of a cleaner, and not only a gap inside a segment.
+func MayHaveMissedAny(p *model.Partition, c *model.Copy) bool {
+	return c.Log.GapsBelow() > c.Log.LogStartOffset && hasCaughtUpLate(p, c)
+}
+
+func hasCaughtUpLate(p *model.Partition, c *model.Copy) bool {
+	return slices.ContainsFunc(absencesOf(p, c, c), func(a absence) bool { return a.isTooLong() && !a.isOngoing && !a.beganEmpty })
 }

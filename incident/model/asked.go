@@ -3,6 +3,7 @@ package model
 import (
 	"slices"
 
+	"kafsck/epoch"
 	"kafsck/format/restorecall"
 	"kafsck/replica"
 )
@@ -66,10 +67,20 @@ type Asked struct {
 	RefusesFirstBatch bool
 	// LeaderLacks are the offsets within the leader's log that it has no batches for, as far as this disk and the answer show.
 	LeaderLacks []replica.Span
-	// HoleFrom is where the gaps of a compacted replica begin that are not the cleaner's work, because the leader has batches
-	// there. It is nil if there are none. HasUnaskedGaps is set if the leader has not said that.
+	// HoleFrom is the first gap of a compacted replica that is not the cleaner's work, by the keys of the leader's log. It is nil if
+	// there is none. HasUnaskedGaps is set if the leader has sent nothing about gaps that this replica's cleaner has not made.
 	HoleFrom       *int64
 	HasUnaskedGaps bool
+	// WasFetched is set if the replica was compared with all batches of its leader. Suspicion is nil unless that has left a doubt, or
+	// was not possible.
+	WasFetched bool
+	Suspicion  *Suspicion
+	// StandsForLeader is set if the replica is in sync and intact, so that it is Ruling.LeaderCopy.
+	StandsForLeader bool
+	// Shown are the offsets that the broker's files have, in any fork.
+	Shown []epoch.Range
+	// Unfinished is nil unless the newest receipt of --known has left something to do.
+	Unfinished *UnfinishedRestore
 	// HasObsoleteDamage is set if the replica is damaged, but only in records that the cluster has deleted.
 	HasObsoleteDamage bool
 	// AtRisk are the lost offsets that a start removes from this disk, because neither a kept end nor a backup has them.
@@ -88,6 +99,37 @@ type Asked struct {
 	OnlyInBackup replica.Span
 	// Tail are the truncated records, if an ordinary failover explains them. They are exported like losses, but do not count.
 	Tail []Loss
+}
+
+// Suspicion says why the keys of a compacted replica may differ from those of its leader.
+type Suspicion struct {
+	// IsOfAbsence is set if the replica was away for longer than tombstones are kept. Otherwise the leader has keys in its gaps.
+	IsOfAbsence bool
+	Result      SuspicionResult
+	// Failure says why the leader's log is LeaderUnread.
+	Failure string
+	// Values are the offsets of the ValuesDisputed.
+	Values []replica.Span
+}
+
+// SuspicionResult says how far the comparison with the leader's log has come. The values appear in JSON.
+type SuspicionResult string
+
+// The results.
+const (
+	LeaderDenied   SuspicionResult = "denied"   // this user may not read the topic
+	LeaderUnread   SuspicionResult = "unread"   // it could not be fetched whole, or not be compared
+	ValuesDisputed SuspicionResult = "disputed" // the replica has missed the tombstones of some values, or the leader has lost those
+	KeysDiffer     SuspicionResult = "differs"  // the latest values differ, and a refetch may be the wrong cure
+)
+
+// UnfinishedRestore is what the restore of an export has left in a partition.
+type UnfinishedRestore struct {
+	Export string
+	// Unproved counts the lost records that wait for a choice, because no file proves the outcome of their transaction.
+	Unproved int64
+	// Groups still have to be reset.
+	Groups []string
 }
 
 // AtRisk is a range of lost offsets. IsLive is set if the log itself has them, and not only files that it has set aside.

@@ -2,6 +2,7 @@ package model
 
 import (
 	"context"
+	"io"
 	"iter"
 	"slices"
 
@@ -30,6 +31,8 @@ type Cluster struct {
 	Survey *restorecall.Survey
 	// Probe, unless nil, puts a small question about its batches to a leader of that survey.
 	Probe func(context.Context, restorecall.BatchQuestion) ([]byte, restorecall.Ending)
+	// FetchLog is set with Probe, and takes an answer of any size. That is nil unless it is complete.
+	FetchLog func(context.Context, restorecall.BatchQuestion) (*io.SectionReader, restorecall.Ending)
 	// FailedRepairs has the partitions whose repair could not be applied in this run, each with the reason.
 	FailedRepairs map[string]string
 	// Properties are the server.properties files that the user gave.

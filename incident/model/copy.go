@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/check"
 	"kafsck/internal/lists"
 	"kafsck/internal/words"
+	"kafsck/logdir"
 	"kafsck/logdir/extent"
 	"kafsck/replica"
 	"kafsck/replica/anomaly"
@@ -144,6 +145,11 @@ func (c *Copy) Readable() bool {
 // IsMissing reports whether the copy stands for a directory that is gone, and that its broker would create anew.
 func (c *Copy) IsMissing() bool {
 	return c.Log != nil && c.Log.Partition != nil && c.Log.Partition.IsMissing
+}
+
+// WasMovedAside reports whether a repair has moved the replica's earlier log away, so that it has fetched this one from a leader.
+func (c *Copy) WasMovedAside() bool {
+	return slices.ContainsFunc(c.Log.Partition.Prestart, func(end *logdir.Partition) bool { return end.Origin.IsMoved })
 }
 
 // Logs returns the logs of copies, in their order.

@@ -42,6 +42,9 @@ func applyAnswer(x *model.OwnLog, p *model.Partition, c *model.Copy) {
 	if isLedElsewhere(p, c) || (areEndsKnown && x.AtStart <= model.FindsShort) {
 		x.UnreadISR = nil
 	}
+	if a.WasFetched {
+		x.KeepsTombstonesMs = nil
+	}
 	x.NeedsComparison = x.NeedsComparison || a.Outcome == model.AskedFollowerLonger
 }
 

@@ -22,6 +22,8 @@ type Trace struct {
 	// some of them.
 	Untraced bool
 	Unmarked []UnmarkedPart
+	// Unwanted are the parts without a marker that were aborted, or that a pipeline writes again.
+	Unwanted []UnmarkedPart
 	// Undecided names the partitions that hide records of a transaction whose marker is lost, if a marker that the
 	// bundles do not list may have committed it.
 	Undecided []string
@@ -144,7 +146,9 @@ func (c *clusterTrace) trace(ctx context.Context) {
 		if ok && !c.incomplete {
 			out.Partial = append(out.Partial, partial)
 		}
-		out.Unmarked = append(out.Unmarked, t.unmarked(evidence, pipelines)...)
+		committed, unwanted := t.unmarked(evidence, pipelines)
+		out.Unmarked = append(out.Unmarked, committed...)
+		out.Unwanted = append(out.Unwanted, unwanted...)
 	}
 	for _, p := range pipelines {
 		if p.Cluster == c.cluster {

@@ -65,12 +65,15 @@ func (t *Transactions) Committed(p *model.Partition) (list []UnmarkedPart) {
 	return list
 }
 
-// unmarked returns the committed parts of t whose marker is lost. A pipeline's transaction has none, because the
-// pipeline writes its output again if its offsets were not committed.
-func (t *transaction) unmarked(evidence *Evidence, pipelines []*topics.Pipeline) (list []UnmarkedPart) {
+// unmarked returns the parts of t whose marker is lost: the committed ones, and those that are not to be sent. A pipeline's
+// transaction is among the latter, because the pipeline writes its output again if its offsets were not committed.
+func (t *transaction) unmarked(evidence *Evidence, pipelines []*topics.Pipeline) (committed, unwanted []UnmarkedPart) {
 	cutShort := lists.Filter(t.parts, func(p *part) bool { return p.cutShort && !p.doubtful })
 	if len(cutShort) == 0 || slices.ContainsFunc(pipelines, func(p *topics.Pipeline) bool { return p.Producers[t.producer] }) {
-		return nil
+		for _, p := range cutShort {
+			unwanted = append(unwanted, p.asUnmarked()...)
+		}
+		return nil, unwanted
 	}
 	// The times by which parts are assembled prove nothing, but they exclude a producer epoch that was given out twice.
 	clear(evidence.of(cutShort[0].log.cluster, t.producer).markers)
@@ -83,16 +86,20 @@ func (t *transaction) unmarked(evidence *Evidence, pipelines []*topics.Pipeline)
 		}
 	}
 	for _, p := range cutShort {
-		if outcome := evidence.Outcome(p.located()); outcome != nil && outcome.Committed {
-			list = append(list, p.asCommitted()...)
+		switch outcome := evidence.Outcome(p.located()); {
+		case outcome == nil:
+		case outcome.Committed:
+			committed = append(committed, p.asUnmarked()...)
+		case !outcome.ByOneClock:
+			unwanted = append(unwanted, p.asUnmarked()...)
 		}
 	}
-	return list
+	return committed, unwanted
 }
 
-// asCommitted describes the part in its holder. If its producer has sent the first records again to the next leader, a
+// asUnmarked describes the part in its holder. If its producer has sent the first records again to the next leader, a
 // second element describes those that the kept log hides.
-func (p *part) asCommitted() []UnmarkedPart {
+func (p *part) asUnmarked() []UnmarkedPart {
 	from := max(p.from, p.epochFrom)
 	held := UnmarkedPart{Partition: p.log.name(), TopicID: p.log.topicID, ProducerID: p.producer, ProducerEpoch: p.epoch,
 		From: from, To: p.to, HiddenTo: max(p.hiddenTo, from), Aborted: p.abortedLater,

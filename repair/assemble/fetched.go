@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident/logstart"
 	"kafsck/incident/model"
+	"kafsck/incident/reader"
 	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -19,34 +20,16 @@ func FetchedFile(partition string) string { return partition + "/fetched.log" }
 // FetchedCopy reads those batches as a copy from which pieces can be taken. from is the first offset that was asked for. It
 // returns nil if a read fails.
 func (b *Planner) FetchedCopy(fsys rofs.FS, p *model.Partition, leader int32, from int64) *model.Copy {
-	name := FetchedFile(p.Name)
-	info, err := fsys.Lstat(name)
+	c, err := reader.FetchedCopy(b.Ctx, fsys, FetchedFile(p.Name), p, from, replica.Options{})
 	if !b.Check(err) {
 		return nil
 	}
-	file := logdir.LogFile(fsys, name, from, info.Size())
-	file.BaseOffset = min(from, b.firstBase(file))
-	dir := &logdir.Partition{Topic: p.Topic, Partition: p.Number, Root: p.Name, LogDir: new(logdir.LogDir), Segments: []*logdir.Segment{{BaseOffset: file.BaseOffset, Log: file}}}
-	log, err := replica.Read(b.Ctx, replica.Source{Partition: dir, State: replica.Live, Segments: dir.Segments}, replica.Options{})
-	if !b.Check(err) {
-		return nil
-	}
-	broker := model.BrokerRef{ID: leader, Known: true, Name: fmt.Sprint(leader)}
-	c := &model.Copy{Index: -1, Broker: broker, State: replica.Live, Dir: "the log of " + broker.Label(), Log: log}
 	logstart.Judge(p, c)
 	if b.ByDir[c.Dir] == nil {
-		spec := plan.Root{Name: b.UniqueName("leader-" + broker.Name), Path: c.Dir, Broker: &leader, Fetched: true}
+		spec := plan.Root{Name: b.UniqueName("leader-" + c.Broker.Name), Path: c.Dir, Broker: &leader, Fetched: true}
 		b.ByDir[c.Dir] = b.AddRoot(spec, &logdir.LogDir{FS: fsys})
 	}
 	return c
-}
-
-// firstBase returns the base offset of the first batch of a file.
-func (b *Planner) firstBase(file *logdir.File) int64 {
-	for f := range (PlannedLog{"": {{File: file, To: file.Size}}}).Frames(b.Reader) {
-		return f.Batch.BaseOffset
-	}
-	return file.BaseOffset
 }
 
 // fetchedInputs returns the inputs of a root with such batches. No other process can open them, so they need no hash.

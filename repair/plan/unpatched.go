@@ -73,3 +73,17 @@ func (u *Unpatched) Said() string {
 func (p *Plan) TakesFromLeader(partition string) bool {
 	return slices.ContainsFunc(p.Actions, func(a Action) bool { return a.FromLeader && a.Partition == partition })
 }
+
+// StayDamaged returns the partitions whose logs the plan neither patches nor moves aside.
+func (p *Plan) StayDamaged() (partitions []string) {
+	isMoved := map[string]bool{}
+	for a := range p.Carried() {
+		isMoved[a.Partition] = isMoved[a.Partition] || a.Kind == Refetch
+	}
+	for _, u := range p.Unpatched {
+		if !isMoved[u.Partition] {
+			partitions = append(partitions, u.Partition)
+		}
+	}
+	return partitions
+}

@@ -187,9 +187,11 @@ type Export struct {
 	exposed []string // see AddExposed
 	// UndecidedTransactions is txns.Trace.Undecided.
 	UndecidedTransactions []string
-	others                []OtherTopic
-	removed               []removedTopic
-	served                bool // Kafka had removed no records from at least one exported partition
+	// IsSafetyCopy is set if some records were exported without the log of their leader.
+	IsSafetyCopy bool
+	others       []OtherTopic
+	removed      []removedTopic
+	served       bool // Kafka had removed no records from at least one exported partition
 }
 
 // Print writes the verdict, then a row for each partition, then what is missing.

@@ -113,8 +113,9 @@ func logRange(start, end int64) string {
 
 func (t *Applied) verdict() []string {
 	d := t.Done
+	damaged := d.Plan.StayDamaged()
 	if t.Unshown != nil {
-		return t.Unshown.result(words.If(d.Complete() && d.Plan.Findings() == 0, "REPAIRED", "REPAIRED IN PART"))
+		return t.Unshown.result(words.If(d.Complete() && d.Plan.Findings()+len(damaged) == 0, "REPAIRED", "REPAIRED IN PART"))
 	}
 	head := words.Quantity(len(d.Carried), "action") + " carried out"
 	switch {
@@ -122,6 +123,8 @@ func (t *Applied) verdict() []string {
 		return page.Wrap("REPAIRED IN PART  ", head+", but part of the plan was not")
 	case t.Remaining != nil && d.Plan.Findings() > 0:
 		return page.Wrap("REPAIRED IN PART  ", head+" in place and verified, but "+words.Count(d.Plan.Findings(), "finding above is", "findings above are")+" not repaired")
+	case len(damaged) > 0:
+		return page.Wrap("REPAIRED IN PART  ", head+" in place and verified, but "+words.Few(damaged, page.ShownNames)+" still "+words.Plural(len(damaged), "has", "have")+" to be fetched again")
 	case d.Out == "":
 		return page.Wrap("REPAIRED  ", head+" in place and verified against the plan")
 	}

@@ -30,6 +30,10 @@ func askedHeadline(v *verdict.Case) (word, text string) {
 		return "OFFLINE", who + " runs without " + words.Comma(len(a.Offline)) + " of its partitions"
 	case behind > 0:
 		return "CATCHING UP", who + " is not in sync yet in " + words.Comma(behind) + " of " + words.Partitions(len(a.Replicas))
+	case a.AwaitsRestore():
+		return "INCOMPLETE", who + " runs, but the restore is not finished"
+	case len(a.Suspected()) > 0:
+		return verdict.Undetermined.Word(), "whether " + who + " has the same keys as the leader in " + fewReplicas(a.Suspected(), nameOf)
 	case len(a.Uncompared()) > 0:
 		return verdict.NotComparedWord, intact + ", but " + words.Comma(len(a.Uncompared())) + " of " + words.Partitions(len(a.Replicas)) + " could not be compared"
 	case a.IsLocked:
@@ -66,7 +70,7 @@ func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf(format, fewReplicas(list, describe)))
 		}
 	}
-	name := func(x verdict.AskedReplica) string { return x.Name }
+	name := nameOf
 	tails := lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return len(x.Tail) > 0 })
 	if len(a.Offline) > 0 {
 		sentences = append(sentences, fmt.Sprintf("%s has taken %s offline, with %s. Its server log has the cause, and only a restart brings that back.",
@@ -95,6 +99,18 @@ func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 		"Records that the cluster has deleted are damaged in %s. That needs no repair.", name)
 	say(lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.HasUnaskedGaps }),
 		"Not checked: gaps in %s that its own cleaner has not made, because the leader's batches could not be read. Run this as a user who may read that topic.", name)
+	say(a.WithUnproved(), "Not sent, because no file of this broker proves whether their transaction was committed: %s.", unprovedRecords)
+	say(a.WithSkippingGroups(), "Not reset, so that they may skip records: %s.", skippingGroups)
+	for _, x := range a.OnlyInSafetyCopy() {
+		sentences = append(sentences, fmt.Sprintf("%s has lost records of %s that no later export can have, and has not been restored.", x.File, words.Few(x.OnlyHere, namedReplicas)))
+	}
+	var bySuspicion lists.Groups[string, verdict.AskedReplica]
+	for _, x := range a.Suspected() {
+		bySuspicion.Add(describeSuspicion(x.Suspicion), x)
+	}
+	for text, list := range bySuspicion.All {
+		say(list, "In %s, "+strings.ReplaceAll(text, "%", "%%")+".", name)
+	}
 	var byCause lists.Groups[string, verdict.AskedReplica]
 	for _, x := range a.Uncompared() {
 		byCause.Add(whyNotCompared(a, x), x)
@@ -112,7 +128,33 @@ func clusterAnswer(v *verdict.Case, hasBatches bool) (sentences []string) {
 		sentences = append(sentences, "No leader answers for "+words.Few(others, namedReplicas)+", of which this broker has no replica.")
 	}
 	compared := len(a.Replicas) - len(a.Uncompared())
-	return append(sentences, "Compared with the running cluster: the epochs and offsets of "+words.Partitions(compared)+words.When(!hasBatches, ", but no batches")+".")
+	batches := words.When(!hasBatches, ", but no batches")
+	if fetched := lists.Filter(a.Replicas, func(x verdict.AskedReplica) bool { return x.WasFetched }); len(fetched) > 0 {
+		batches = ", and all keys of " + fewReplicas(fetched, name)
+	}
+	return append(sentences, "Compared with the running cluster: the epochs and offsets of "+words.Partitions(compared)+batches+".")
+}
+
+func nameOf(x verdict.AskedReplica) string { return x.Name }
+
+func describeSuspicion(s *model.Suspicion) string {
+	switch s.Result {
+	case model.ValuesDisputed:
+		return "this replica has values that the leader lacks. Either it has missed their tombstones, or the leader has lost them"
+	case model.KeysDiffer:
+		return "the latest values differ from the leader's, and the fault may be the leader's"
+	}
+	cause := words.If(s.IsOfAbsence, "deleted keys can be back, because this replica was away for longer than delete.retention.ms",
+		"the leader has keys in a gap of this replica, which may have lost a segment")
+	return cause + ". The logs were not compared, because " + words.If(s.Result == model.LeaderDenied, "this user may not read the topic", s.Failure)
+}
+
+func unprovedRecords(x verdict.AskedReplica) string {
+	return words.Records(x.Unfinished.Unproved) + " of " + x.Name
+}
+
+func skippingGroups(x verdict.AskedReplica) string {
+	return words.Few(x.Unfinished.Groups, namedReplicas) + " in " + x.Name
 }
 
 func offlineDirs(a *verdict.Asked) string {

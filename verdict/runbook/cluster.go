@@ -10,10 +10,7 @@ import (
 	"kafsck/internal/decision"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
-	"kafsck/internal/words"
-	"kafsck/records/receipt"
 	"kafsck/verdict"
-	"kafsck/verdict/narrate"
 	"kafsck/verdict/starts"
 )
 
@@ -70,7 +67,8 @@ func (r *runbook) followCluster() (ends bool) {
 	switch {
 	case needsStart:
 		r.list = append(r.list, GoOn(r.goOn("")))
-	case r.hasUnsaved():
+	case r.finishRestores():
+	case r.exportsNow():
 		r.exportLost()
 	case r.restores() && len(a.With(model.AskedUnled)) == 0:
 		r.abortSavedCommits()
@@ -106,37 +104,6 @@ func (r *facts) hasOnlyCopies() bool {
 		}
 		return false
 	})
-}
-
-func (r *runbook) exportLost() {
-	holders, _ := r.unsaved()
-	if len(r.futileExports()) >= maxFutileExports {
-		r.add(steps.Manual, "decide on the unsaved records", holders, "Further exports add none of the lost records of %s. %s Keep a copy of this disk, and run kafsck recover, which reads the other replicas too.",
-			words.Few(r.unsavedPartitions(), examples), r.whyNotExported())
-		return
-	}
-	s := r.add(steps.Save, saveTitle, holders, "Save the records that only %s has.", narrate.Brokers(holders))
-	s.Command = r.goOn("export", "--lost", "--out", r.Out(lostFile))
-	s.Continues = true
-}
-
-// restoreAndCheck sends the exports. Their receipts then account for those records in the kept ends.
-func (r *runbook) restoreAndCheck() {
-	r.restore()
-	s := r.add(steps.Inspect, "check the start", nil, "See whether anything is left to do.")
-	if r.hasUnsaved() {
-		s.Text = "A file of kafsck prestart or a backup has the lost records. Get the steps that export them, and send them again."
-	}
-	s.Command = r.afterStartCommand()
-}
-
-// afterStartCommand returns the verdict on the running broker.
-func (r *runbook) afterStartCommand() string {
-	var receipts []string
-	for _, x := range r.exports() {
-		receipts = append(receipts, receipt.Beside(x.File))
-	}
-	return r.quickVerdictOn(r.ownDirs(), receipts...)
 }
 
 // quickVerdictOn returns a later verdict on the same broker, with the flags that still hold then.
@@ -185,30 +152,30 @@ func (r *runbook) awaitSync() {
 	case len(a.Stuck()) > 0:
 		x := a.Stuck()[0]
 		r.checkLeader(x, fmt.Sprintf("If %s stays at offset %d, its leader probably cannot read that batch, and another refetch would not help.", x.Name, *x.State.StuckAt)).
-			Instead = []steps.Alternative{{Text: "If it is only throttled or busy, wait, and run this again:", Command: r.Again(""), Repeats: true}}
+			Instead = []steps.Alternative{{Text: "If it is only throttled or busy, wait, and run this again:", Command: r.goOn(""), Repeats: true}}
 	case len(a.With(model.AskedCatchingUp)) > 0:
-		r.list = append(r.list, Repeat("Wait, and run this again.", r.Again("")))
+		r.list = append(r.list, Repeat("Wait, and run this again.", r.goOn("")))
 		lists.LastOrNil(r.list).Awaits = steps.CatchUp
 	case r.Unfiltered != "":
 	case a.HasOtherDisks || len(a.NotOnDisk) > 0:
 		r.add(steps.AddInput, "add the other log directories", nil, "Run this again on all log directories of %s.", a.Broker.Label())
 	case len(a.Uncompared()) > 0:
-		var names []string
-		for _, x := range a.Uncompared() {
-			names = append(names, x.Name)
-		}
+		names := replicaNames(a.Uncompared())
 		r.addCheck("check the ISR", r.describeLogs(names), "As a user who may see all topics, check that this shows a Leader of %s, and %s in Isr.", partitionsToTest(names), a.Broker.Name).
 			Condition = &decision.Condition{Kind: decision.BackInSync, Partitions: names}
 	}
 	if holed := a.WithHoleInLeader(); len(holed) > 0 && len(a.Stuck()) == 0 {
 		r.checkLeader(holed[0], "The leader of "+holed[0].Name+" lacks offsets, so do not fetch that log again.").Optional = r.Case.Missing().Partitions == 0
 	}
+	if !isCatchingUp(a) {
+		r.settleSuspicions()
+	}
 	if a.IsInSync() {
 		r.unblockConsumers()
 		r.askWhetherHanging()
 		r.removeThrottles()
 	}
-	if r.Case.Missing().Partitions > 0 {
+	if r.Case.Missing().Partitions > 0 && !r.hasUnsaved() && len(a.SafetyCopies) == 0 {
 		r.inspect("loss", "See the lost records. No file among these inputs has any that are still to be sent.")
 	}
 }

@@ -25,3 +25,8 @@ func (r *runbook) repairLeadersFirst() {
 	}
 	r.list = append(r.list, Repeat("Once an intact replica leads, run this again. If there is none, give kafsck the disks of all replicas.", r.inPlace.Repeat()))
 }
+
+// AfterClusterChange returns the steps of a repair that the cluster's second answer has stopped. again is its command.
+func AfterClusterChange(again string) steps.List {
+	return steps.List{Repeat("Keep the broker stopped, and run this again once the leaders have settled. If they keep changing, look for a broker that restarts again and again.", again)}
+}

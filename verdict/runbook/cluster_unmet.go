@@ -1,6 +1,7 @@
 package runbook
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"kafsck/internal/decision"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/verdict"
 	"kafsck/verdict/narrate"
@@ -28,7 +30,35 @@ func (r *runbook) awaitCondition(t starts.Test) {
 	if t.Kind == decision.SpaceFree && !r.Metadata.OneDisk.IsEmpty {
 		s.Instead = []steps.Alternative{{Text: "To see what takes the space:", Command: OnPaths(r.ownDirs()...)("usage")}}
 	}
+	if down := downBeside(r.judgement().Survey(), t); len(down) > 0 {
+		s.Instead = append(s.Instead, r.recoverAll("If "+narrate.Brokers(verdict.BrokerRefs(down...))+" cannot start either, or must wait too, start none."))
+	}
 	r.list = append(r.list, s)
+}
+
+// downBeside returns the other stopped brokers that a condition waits for. Their own steps may wait for this one.
+func downBeside(survey *restorecall.Survey, t starts.Test) []int32 {
+	if !slices.Contains([]decision.ConditionKind{decision.PartitionsLed, decision.AnotherLeads, decision.MarkerSpared, decision.BrokersRun}, t.Kind) {
+		return nil
+	}
+	awaited := slices.Clone(t.Missing)
+	for _, name := range t.Against {
+		if p := survey.Partitions[name]; p != nil {
+			awaited = append(awaited, p.Replicas...)
+		}
+	}
+	return lists.Without(lists.Distinct(awaited), func(id int32) bool {
+		return id == survey.Broker || survey.Broker == restorecall.AnyStopped || survey.IsUp(id)
+	})
+}
+
+// recoverAll is the way on if one broker's disks are not enough.
+func (r *facts) recoverAll(condition string) steps.Alternative {
+	command := []string{"kafsck", "recover", cmp.Or(r.NewFolder, "incident-1"), "--nodes", "nodes.txt", "--bootstrap-server", r.Online.Address}
+	if r.CommandConfig != "" {
+		command = append(command, "--command-config", r.CommandConfig)
+	}
+	return steps.Alternative{Text: condition + " Write a line for each node into nodes.txt, with its host and its directories, and run:", Command: visible.Command(command...)}
 }
 
 func explain(j *starts.Judgement, t starts.Test) (cause, remedy string) {
@@ -48,7 +78,7 @@ func explain(j *starts.Judgement, t starts.Test) (cause, remedy string) {
 		return who + " has to stop, but no other replica of " + partitions + " is in sync", "Leave it running, and run this again once one is."
 	case decision.BrokersRun:
 		return "no quorum exists without " + who + ", and " + narrate.Brokers(verdict.BrokerRefs(t.Missing...)) + words.Plural(len(t.Missing), " does", " do") + " not answer either",
-			"Run this again once the other brokers run. If they have crashed too, start none, and run kafsck recover."
+			"Run this again once the other brokers run."
 	case decision.QuorumStands:
 		return who + " has to stop, but " + voters(t.Missing) + " not following the quorum, which would then end", "Leave it running, bring the other voters back, and run this again."
 	}
@@ -84,5 +114,5 @@ func explainLeaders(j *starts.Judgement, t starts.Test, who string) (cause, reme
 		return "a broker that is down still counts as in sync in " + partitions, "Run this again once it has left the ISR."
 	}
 	return "no broker leads " + partitions + words.When(len(lists.Without(first.Replicas, survey.IsUp)) > 1, ", and more than this one is down"),
-		"Run this again once there are leaders. If other brokers have crashed too, start none, and run kafsck recover, or give kafsck the disks of all nodes."
+		"Run this again once there are leaders."
 }

@@ -28,6 +28,7 @@ func newFacts(s State) *facts {
 		s.Folder = folderInMemory(&s.Commands)
 	}
 	s.Nodes = s.Nodes.WithStopped(s.Case.Restart.Stopped)
+	s.Exports = withoutSafetyCopies(s.Exports, &s.Case.Asked)
 	return &facts{State: s, restart: &s.Case.Restart}
 }
 

@@ -80,7 +80,7 @@ func (x *InPlace) MayChange() func(partition string) bool {
 // leaves out a new leader-epoch-checkpoint that would hide the removal of the oldest segments.
 func (x *InPlace) Needless() (ids, fetched []string) {
 	r, found := x.loneBroker()
-	if !found {
+	if !found && !r.hasAnswer() {
 		return nil, nil
 	}
 	fetched = starts.Names(r.ownLogs(decision.Refetch))
@@ -88,7 +88,8 @@ func (x *InPlace) Needless() (ids, fetched []string) {
 	costly := r.needOtherReplicas()
 	for _, log := range r.restart.OwnLogs {
 		isCutByStart := log.AtStart == model.FindsShort && !slices.Contains(awaited, log.Name)
-		if isCutByStart && slices.Contains(costly, log.Name) {
+		isWithLeader := log.AtStart >= model.KeepsHole && r.hasAnswer() && r.Case.Asked.Survey.IsLedElsewhere(log.Name)
+		if (isCutByStart || isWithLeader) && slices.Contains(costly, log.Name) {
 			fetched = lists.AppendNew(fetched, log.Name)
 		}
 	}
@@ -161,6 +162,7 @@ func (x *InPlace) Steps(waiting []*plan.Action) steps.List {
 	offersOtherRepairs := len(waiting) > 0 && r.Planned.Plan.Quorum == nil
 	switch {
 	case x.Done == nil && !offersOtherRepairs && r.restoreQuorum(): // only a plan file leads on to the start
+	case r.hasAnswer() && r.obstacles().Has(decision.EmptyDisk) && r.settleEmptyDisks():
 	case x.Online.Kept.WasTried && r.hasOnlyCopies():
 		r.exportLost()
 	case len(waiting) == 0 && len(r.judgement().HeldByMarker()) > 0 && r.holdForCluster():

@@ -31,6 +31,7 @@ func (r *runbook) rejoin(b model.BrokerRef) {
 	r.makeRoom(b)
 	r.checkConditions(b, r.judgement().StartConditions()...)
 	r.offerComparison()
+	r.settleSuspicions()
 	disks := r.formatNewDisks(r.toStart)
 	r.keepBeforeStart(b)
 	r.copyTruncated(b)
@@ -40,6 +41,9 @@ func (r *runbook) rejoin(b model.BrokerRef) {
 	endsWithStart := r.endsWithStart()
 	r.startFetching(b, func() {
 		s := r.addStart(r.toStart, "Start %s%s, and wait until it is in sync.", b.Label(), words.When(!r.isKnownDown(b), " if it is down"))
+		if r.hasAnswer() && r.Case.Gone.Recoverable.Ranges > 0 {
+			s.Instead = append(s.Instead, r.recoverAll("If it cannot return, or the kept ends lack lost records, the restore needs the leaders' disks."))
+		}
 		if endsWithStart {
 			s.GoOn("kafsck --quick on its log directories then shows whether it has truncated any saved records.")
 		}
@@ -140,10 +144,18 @@ func (r *runbook) askForOwnMetadata() {
 
 // ownDirs returns the broker's log directories, or a placeholder if the inputs may be copies or only a part.
 func (r *facts) ownDirs() []string {
-	if x := &r.Metadata.OneDisk; x.IsWhole() {
-		return slices.Sorted(maps.Values(x.Own))
+	x := &r.Metadata.OneDisk
+	if !x.IsWhole() {
+		return []string{anyLogDir}
 	}
-	return []string{anyLogDir}
+	dirs := slices.Collect(maps.Values(x.Own))
+	for _, d := range r.Metadata.EmptyDisks {
+		if d.IsNew {
+			dirs = append(dirs, d.Origins...)
+		}
+	}
+	slices.Sort(dirs)
+	return dirs
 }
 
 const anyLogDir = "LOGDIR"

@@ -23,15 +23,13 @@ func (s *session) runCalled(ctx context.Context) (code int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var question restorecall.Question
-	var batches restorecall.BatchQuestion
 	switch s.answer {
-	case restorecall.WantSurvey:
-		err = json.NewDecoder(os.Stdin).Decode(&question)
 	case restorecall.WantBatches:
-		err = json.NewDecoder(os.Stdin).Decode(&batches)
-	}
-	if err != nil {
-		return 0, fmt.Errorf("reading the question: %w", err)
+		return 0, s.printBatches(ctx, cancel)
+	case restorecall.WantSurvey:
+		if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+			return 0, fmt.Errorf("reading the question: %w", err)
+		}
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin) // after an error, the caller is gone too
@@ -42,17 +40,40 @@ func (s *session) runCalled(ctx context.Context) (code int, err error) {
 		return 0, s.printAnswer(ctx, healthTimeout, func(ctx context.Context) (any, error) { return s.client.Health(ctx) })
 	case restorecall.WantSurvey:
 		return 0, s.printAnswer(ctx, restorecall.SurveyTime, func(ctx context.Context) (any, error) { return s.client.Survey(ctx, &question) })
-	case restorecall.WantBatches:
-		return 0, s.printBatches(ctx, &batches)
 	}
 	return s.runAll(ctx)
 }
 
-func (s *session) printBatches(ctx context.Context, q *restorecall.BatchQuestion) error {
+// printBatches answers one question after the other. The end of the standard input means that the caller is gone, and calls stop.
+func (s *session) printBatches(ctx context.Context, stop context.CancelFunc) error {
 	if err := s.connect(); err != nil {
 		return err
 	}
 	defer s.client.Close()
+	questions := make(chan restorecall.BatchQuestion)
+	go func() {
+		defer stop()
+		for in := json.NewDecoder(os.Stdin); ; {
+			var q restorecall.BatchQuestion
+			if in.Decode(&q) != nil {
+				return
+			}
+			questions <- q
+		}
+	}()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case q := <-questions:
+			if err := s.answerOnBatches(ctx, &q); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (s *session) answerOnBatches(ctx context.Context, q *restorecall.BatchQuestion) error {
 	ctx, cancel := context.WithTimeout(ctx, restorecall.FetchTime)
 	defer cancel()
 	return s.client.Batches(ctx, q, s.stdout)

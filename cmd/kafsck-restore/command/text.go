@@ -131,7 +131,9 @@ func (s *session) result(partlySaved int) result {
 	if n := total.unknown; n > 0 {
 		out = append(out, paragraph("", "The marker that ended the transaction of "+words.Records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
 	}
-	if n := total.of[receipt.Uncommitted]; n > 0 {
+	if n := total.of[receipt.Uncommitted]; n > 0 && s.lost.ListsUnproved() {
+		out = append(out, paragraph("", "The transactions of "+words.Records(n)+" were aborted, or their pipeline writes them again, so those remain in the export.")...)
+	} else if n > 0 {
 		out = append(out, paragraph("", "The files do not prove that the transactions of "+words.Records(n)+" were committed, so those remain in the export.")...)
 	}
 	if partlySaved > 0 {
@@ -187,8 +189,14 @@ func (s *session) stopped(ctx context.Context, failure, receiptError error) resu
 }
 
 func (s *session) warnings() (out []string) {
+	var byCause lists.Groups[string, string]
 	for _, t := range s.suspects() {
-		out = append(out, paragraph("HELD     ", t.Name+": Records wait for your choice. "+strings.Join(t.Suspicions, " "))...)
+		for _, why := range t.Suspicions {
+			byCause.Add(why, t.Name)
+		}
+	}
+	for why, names := range byCause.All {
+		out = append(out, paragraph("HELD     ", words.Some(names, maxRows)+": Records wait for your choice. "+why)...)
 	}
 	list := s.restore.Warnings
 	for _, w := range lists.Head(list, maxRows) {

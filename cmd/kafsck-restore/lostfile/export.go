@@ -312,6 +312,18 @@ func (e *Export) IsFromOneBroker() bool {
 	return slices.Contains(e.ConfirmWith[:len(e.ConfirmWith)-len(e.Inputs)], "--bootstrap-server")
 }
 
+// ListsUnproved reports whether a record without a marker is known to be unwanted, unless its partition lists it as unproved.
+func (e *Export) ListsUnproved() bool {
+	for _, p := range e.Partitions {
+		for _, part := range p.Parts {
+			if part.Described != nil && part.Described.MayLackGroups {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // FirstEvidence returns the paths that the closing check has to account for: those of --before, or else Inputs.
 func (e *Export) FirstEvidence() (paths []string) {
 	for i := 1; i < len(e.ConfirmWith)-len(e.Inputs); i++ {

@@ -17,12 +17,18 @@ type response struct {
 	Error  string
 }
 
-// sendBatches answers a question about batches.
-func sendBatches(s *state) error {
-	var q restorecall.BatchQuestion
-	if err := json.NewDecoder(os.Stdin).Decode(&q); err != nil {
-		return err
+// sendBatches answers the questions about batches.
+func sendBatches(s *state) (err error) {
+	for in := json.NewDecoder(os.Stdin); err == nil && in.More(); {
+		var q restorecall.BatchQuestion
+		if err = in.Decode(&q); err == nil {
+			err = answer(s, q)
+		}
 	}
+	return err
+}
+
+func answer(s *state, q restorecall.BatchQuestion) error {
 	if s.DeniesRead {
 		return restorecall.WriteEnding(os.Stdout, restorecall.Ending{Outcome: restorecall.Denied})
 	}
