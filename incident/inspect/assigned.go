@@ -53,8 +53,9 @@ func holdingsOf(b *logdir.Broker) *brokerHoldings {
 	return h
 }
 
-// absentReplicas finds the selected replicas that the brokers of a cluster should have and do not.
-func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]absentReplica {
+// absentReplicas finds the selected replicas that the brokers of a cluster should have and do not. With givenDisksOnly,
+// it leaves out those that may be on another disk of their broker.
+func absentReplicas(inc *model.Inputs, cl *model.Cluster, givenDisksOnly bool) map[*logdir.Broker][]absentReplica {
 	if cl.State == nil {
 		return nil
 	}
@@ -71,7 +72,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 		return nil // only the metadata were copied
 	}
 	elsewhere := map[*logdir.Broker][]string{}
-	if inc.Options.GivenDisksOnly {
+	if givenDisksOnly {
 		for _, b := range cl.Brokers {
 			elsewhere[b] = OtherDisks(cl, b)
 		}
@@ -165,7 +166,7 @@ func knowsAssignment(cl *model.Cluster, b *logdir.Broker, changes []kraft.Change
 
 // missingReplicas makes one finding for each broker that lacks replicas.
 func missingReplicas(inc *model.Inputs, cl *model.Cluster) (out []finding.Finding) {
-	absent := absentReplicas(inc, cl)
+	absent := absentReplicas(inc, cl, inc.Options.GivenDisksOnly)
 	for _, b := range cl.Brokers {
 		if list := absent[b]; len(list) > 0 {
 			out = append(out, replicasMissing(cl.BrokerRefs[b].Name, list))
@@ -208,7 +209,7 @@ func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) 
 			read[p.Name()] = true
 		}
 	}
-	for _, list := range absentReplicas(inc, cl) {
+	for _, list := range absentReplicas(inc, cl, inc.Options.GivenDisksOnly) {
 		for _, r := range list {
 			if r.uncovered && !read[r.name] && !wasOnNewDisk(cl, r.name) {
 				names = append(names, r.name)

@@ -23,7 +23,8 @@ func FindEmptyDisks(inc *model.Inputs, cl *model.Cluster) {
 	if len(empty)+len(inc.Options.NewDisks) == 0 || cl.State == nil {
 		return
 	}
-	absent := absentReplicas(inc, cl)
+	// The empty folder may be the disk that is not among the inputs.
+	absent := absentReplicas(inc, cl, false)
 	lacksMetadata := func(b *logdir.Broker) bool { return cl.Metadata != nil && !b.HasMetadataLog() }
 	paths := map[*logdir.Broker][]string{}
 	for _, e := range empty {
