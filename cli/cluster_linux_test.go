@@ -157,7 +157,7 @@ func TestOnlyCopiesAreSavedBeforeTheStart(t *testing.T) {
 	if records := ofType(t, contentOf(out), "record"); len(records) != 26 || strings.Count(contentOf(out), `"mark":"unknown"`) < 26 {
 		t.Errorf("the export has %d records:\n%s", len(records), contentOf(out))
 	}
-	b.expect("verdict --saved "+out, 1, "Start broker 2.* kafsck-restore .* --known")
+	b.expect("verdict --saved "+out, 1, "Start broker 2.* export the lost records again.* only the safety copy.* --saved", "!kafsck-restore")
 }
 
 func TestRepairKeepsAllThatTheStartTruncates(t *testing.T) {

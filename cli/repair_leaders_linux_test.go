@@ -320,6 +320,15 @@ func TestOnlyRepairFetchesBatches(t *testing.T) {
 	b.expect("repair --dry-run", 1, "NO PATCH .*TMPDIR", "--confirm refetch")
 }
 
+func TestAllBatchesComeFromOneProcess(t *testing.T) {
+	b := newLedBroker(t, stoppedBroker)
+	allOf(editing("orders-0/*.log", 1, withFlippedBit), editing("payments-0/*.log", 1, withFlippedBit))(t, b.dir)
+	b.expect("repair --dry-run", 1, "PLAN 2 actions")
+	if starts := strings.Count(contentOf(filepath.Join(b.bin, "starts")), "\n"); b.fetches < 2 || starts > 2 {
+		t.Errorf("%d processes have answered %d questions; want one for the gaps, and one for the patches", starts, b.fetches)
+	}
+}
+
 // TestRandomDamageGetsItsOldBytesOrNoPatch also requires that no patch fails its verification.
 func TestRandomDamageGetsItsOldBytesOrNoPatch(t *testing.T) {
 	for _, seed := range sweep.Seeds(t, 0, fixture.Size(6, 60)) {

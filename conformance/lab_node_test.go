@@ -21,6 +21,14 @@ func TestOneBrokerAsksTwoDisks(t *testing.T)   { runOneBroker(t, "$JARS", "--ask
 func TestOneBrokerAsksSecured(t *testing.T)    { runOneBroker(t, "$JARS", "--ask --secured") }
 func TestOneBrokerAsksZooKeeper(t *testing.T)  { runOneBroker(t, "$JARS-3.9.1", "--ask --zookeeper") }
 
+func TestOneBrokerEndsAsAllDisks(t *testing.T) {
+	runInLab(t, "-m onebroker.bothways $BIN/kafsck $JARS $WORK $PORT")
+}
+
+func TestOneBrokerWithCleanedLogs(t *testing.T) {
+	runInLab(t, "-m onebroker.cleaned $BIN/kafsck $JARS $WORK $PORT")
+}
+
 func runOneBroker(t *testing.T, jars, flags string) {
 	runInLab(t, "-m onebroker $BIN/kafsck "+jars+" $WORK $PORT "+flags)
 }

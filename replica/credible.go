@@ -22,6 +22,12 @@ func (l *Log) CredibleLoaded() epoch.Cache {
 	return l.Loaded
 }
 
+// SetReportedEpochs gives a log that has no leader-epoch-checkpoint the entries that its running broker has reported.
+func (l *Log) SetReportedEpochs(entries epoch.Cache) {
+	l.Checkpoint = entries
+	l.Loaded = entries
+}
+
 // load returns the cache that Kafka makes of some entries. LogLoader truncates it at the checkpointed start offset even if
 // that is below the first segment. With tiered storage, this keeps the epochs of the remote segments.
 func (l *Log) load(entries []epoch.Entry) epoch.Cache {

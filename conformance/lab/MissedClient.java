@@ -1,16 +1,18 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** LabClient for missed.py. It adds tombstones, transactions that stay open between requests, and the deletion of groups. */
+/** LabClient with tombstones, transactions that stay open between requests, and the positions of groups. */
 public class MissedClient {
     static final Map<String, KafkaProducer<String, String>> producers = new HashMap<>();
     static Admin admin;
@@ -30,12 +32,21 @@ public class MissedClient {
             case "begin" -> producer(q).beginTransaction();
             case "commit" -> producer(q).commitTransaction();
             case "abort" -> producer(q).abortTransaction();
-            case "setPosition" -> admin(q).alterConsumerGroupOffsets(group, Map.of(new TopicPartition(q.get("topic").asText(), 0), new OffsetAndMetadata(1))).all().get();
+            case "setPosition" -> admin(q).alterConsumerGroupOffsets(group, position(q)).all().get();
+            case "setPositionInside" -> producer(q).sendOffsetsToTransaction(position(q), new ConsumerGroupMetadata(group));
+            case "position" -> out.put("offset", admin(q).listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().get(partition(q)).offset());
+            case "close" -> producers.remove(q.get("id").asText()).close(Duration.ZERO);
             case "countPositions" -> out.put("count", admin(q).listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().size());
             case "deleteGroup" -> admin(q).deleteConsumerGroups(List.of(group)).all().get();
             default -> out = LabClient.run(q);
         }
         return out;
+    }
+
+    static TopicPartition partition(ObjectNode q) { return new TopicPartition(q.get("topic").asText(), 0); }
+
+    static Map<TopicPartition, OffsetAndMetadata> position(ObjectNode q) {
+        return Map.of(partition(q), new OffsetAndMetadata(LabClient.i(q, "offset", 1)));
     }
 
     static Admin admin(ObjectNode q) {

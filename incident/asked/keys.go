@@ -77,8 +77,7 @@ func (c *comparison) fetchLeader(ctx context.Context, s *model.Suspicion) *model
 	leader.Shared = c.own.Shared
 	leader.Log.LogStartOffset = served.Start
 	leader.Log.HighWatermark = served.HighWatermark
-	leader.Log.Checkpoint = leaderEpochs(c.State, nil).Checkpoint
-	leader.Log.Loaded = leader.Log.Checkpoint
+	leader.Log.SetReportedEpochs(leaderEpochs(c.State, nil).Checkpoint)
 	return leader
 }
 
