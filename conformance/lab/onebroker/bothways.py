@@ -120,11 +120,15 @@ class Operator:
         self.env = os.environ | {"PATH": f"{kafsck.parent}{os.pathsep}{os.environ['PATH']}"}
         self.address = ["--bootstrap-server", f"127.0.0.1:{lab.ports(THIRD)[0]}"]
 
-    def run(self, *words: str) -> tuple[int, list[Line]]:
-        """Return the exit code and the lines of a command."""
+    def run(self, *words: str) -> subprocess.CompletedProcess[str]:
         print("$", *words, flush=True)
-        done = subprocess.run([*words, "--json"], cwd=self.lab.root, env=self.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
+        done = subprocess.run(words, cwd=self.lab.root, env=self.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
         assert done.returncode <= 3, done.stdout
+        return done
+
+    def ask(self, *words: str) -> tuple[int, list[Line]]:
+        """Return the exit code and the lines of a kafsck command."""
+        done = self.run(*words, "--json")
         return done.returncode, [json.loads(line) for line in done.stdout.splitlines()]
 
     def start(self) -> None:
@@ -133,7 +137,7 @@ class Operator:
 
     def from_one_disk(self) -> None:
         """Take the steps in their order. The last kafsck command of a list gives the next list."""
-        code, lines = self.run("kafsck", "repair", "--yes", *self.address, *self.lab.log_dirs(OLD))
+        code, lines = self.ask("kafsck", "repair", "--yes", *self.address, *self.lab.log_dirs(OLD))
         steps = of_type(lines, "step")
         for _ in range(MAX_STEPS):
             if not steps:
@@ -145,14 +149,13 @@ class Operator:
                 self.start()
             elif words[:1] == ["kafka-transactions.sh"]:
                 subprocess.run([*self.lab.java(), "org.apache.kafka.tools.TransactionsCommand", *words[1:]], check=True)
+            elif words[:1] == ["kafsck-restore"]:
+                print(self.run(*words).stdout, flush=True)
             elif words and not step.get("optional"):
                 time.sleep(2 if "awaits" in step else 0)
-                code, lines = self.run(*words)
-                printed = of_type(lines, "step")
-                if words[0] == "kafsck-restore":
-                    steps = [s for s in printed if s["kind"] == "abort"] + steps
-                elif step["continues"] or not steps:
-                    steps = printed
+                code, lines = self.ask(*words)
+                if step["continues"] or not steps:
+                    steps = of_type(lines, "step")
         assert code == 0
         assert of_type(lines, "verdict")[0]["done"]
 
@@ -160,7 +163,7 @@ class Operator:
         nodes = "".join(f"node-{n} {' '.join(self.lab.log_dirs(n))}\n" for n in self.lab.all_ids())
         Path(self.lab.root, "nodes.txt").write_text(nodes)
         for _ in range(MAX_STEPS):
-            code, lines = self.run("kafsck", "recover", "incident", "--nodes", "nodes.txt", "--via", "sh -c", "--yes", *self.address)
+            code, lines = self.ask("kafsck", "recover", "incident", "--nodes", "nodes.txt", "--via", "sh -c", "--yes", *self.address)
             if code == 0:
                 return
             step = of_type(lines, "step")[0]
@@ -168,7 +171,7 @@ class Operator:
             if step["kind"] == "start":
                 self.start()
             elif (step["command"] or "").startswith("kafsck-restore "):  # --yes does not cover an abort
-                self.run(*shlex.split(step["command"]))
+                print(self.run(*shlex.split(step["command"])).stdout, flush=True)
         raise AssertionError("the incident does not close")
 
 
