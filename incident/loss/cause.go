@@ -160,6 +160,20 @@ func sameCause(a, b *model.Loss) bool {
 	return a.Cause == b.Cause && (a.Election == b.Election || sameElection(a.Election, b.Election))
 }
 
+// unmovedStart returns where an epoch began that a log lists at some offset. A new log start moves that entry up, and a copy that
+// begins earlier still has it in its place.
+func unmovedStart(p *model.Partition, log *model.Copy, e int32, start int64) int64 {
+	if start > log.Log.LogStartOffset {
+		return start
+	}
+	for c := range p.ReadableCopies {
+		if c.State == replica.Live && hasEpoch(c, e) && c.IsRelatedTo(log) {
+			start = min(start, model.StartOrLogEnd(c, e))
+		}
+	}
+	return start
+}
+
 // successorStart returns the offset at which the next leader's epoch e starts. It uses log only if that is the current
 // leader's, because what an unelected replica lacks proves nothing about a leader. Otherwise it uses any replica that
 // knows the epoch. The end of a log proves nothing after a crash that has shortened logs.
@@ -168,7 +182,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 	crashed := crash != nil && crash.Shortest != nil
 	if log == p.Ruling.LeaderCopy && !crashed {
 		if start, ok := log.Log.Epochs().AfterLoad.AtOrAfter(e); ok {
-			return start, true
+			return unmovedStart(p, log, e, start), true
 		}
 		return log.Log.LogEndOffset, true
 	}

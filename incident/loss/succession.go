@@ -293,7 +293,7 @@ func olderTail(log *model.Copy, e int32, start int64) int64 {
 	if last < 0 || last >= e || hasEpoch(log, e) {
 		return 0
 	}
-	return start - log.Log.LogStartOffset
+	return max(start-log.Log.LogStartOffset, 0)
 }
 
 // firstElectionIn returns the election of the first epoch after e that has batches in a log, and where they

@@ -133,3 +133,19 @@ func TestALeaderFromTheELRMayHaveAnOlderTail(t *testing.T) {
 		{"In a server log", history + "replica 1 e0:0..6 e3:6..20\n" + logged, []graded{{5, notKnown, no, by("clean-election")}}},
 	}.Check(t, incident.Options{}, each(gradeOf))
 }
+
+func TestALaterLogStartRaisesNoDoubtAboutACleanElection(t *testing.T) {
+	const history = `
+		create 2,1 elr min.insync.replicas=2
+		stop 2 ; leader 1 isr=1 elr=2
+		stop 1 ; leader none isr= elr=1,2
+		start 2
+		leader 2 isr=2 elr=1
+		before ; replica 1 e0:0..5 e1:5..9 ; replica 2 e0:0..5 e3:5..20
+	`
+	never := []graded{{5, 9, no, by("clean-election")}}
+	scenario.Rules[[]graded]{
+		{"Inside the segment with the election", history + "after ; replica 2 e0:0..5 e3:5..20 ; logstart 7 ; epochs 3:7", never},
+		{"After that segment", history + "after ; replica 2 e3:7..20", never},
+	}.Check(t, incident.Options{}, each(gradeOf))
+}

@@ -82,6 +82,8 @@ type Cluster struct {
 	Metadata       *kraft.Log
 	MetadataFrom   string // a readable description of the copies that Metadata was read from
 	MetadataCopies []MetadataDir
+	// EarlierMetadata are the logs in earlier copies of the nodes that reach further back than any of MetadataCopies.
+	EarlierMetadata []MetadataDir
 	// OtherHistory are the copies that another quorum with this cluster id has written. They are not in MetadataCopies.
 	OtherHistory []MetadataDir
 	Quorum       Quorum

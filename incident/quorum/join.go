@@ -18,7 +18,7 @@ import (
 // joinCopies merges all copies of the metadata log into one history, including their .deleted files. The newest copy
 // comes first, and wins where others contradict it.
 func joinCopies(cl *model.Cluster) (out model.JoinedMetadata) {
-	copies := slices.Clone(cl.MetadataCopies)
+	copies := slices.Concat(cl.MetadataCopies, cl.EarlierMetadata)
 	slices.SortStableFunc(copies, func(a, b model.MetadataDir) int {
 		return compareMetadata(b.Log, a.Log)
 	})
@@ -145,7 +145,31 @@ func joinAddsAnything(cl *model.Cluster, newest *model.MetadataDir) bool {
 			return true
 		}
 	}
-	return false
+	return len(cl.EarlierMetadata) > 0
+}
+
+// readEarlierMetadata sets cl.EarlierMetadata, so that a later copy hides no election that an earlier one shows.
+func readEarlierMetadata(inc *model.Inputs, cl *model.Cluster, work *model.Work) {
+	if cl.Metadata == nil {
+		return
+	}
+	from := int64(math.MaxInt64)
+	for _, c := range cl.MetadataCopies {
+		from = min(from, oldestMetadata(c.Dir, true))
+	}
+	for _, b := range cl.Earlier {
+		for _, d := range b.Dirs {
+			if d.Metadata == nil || oldestMetadata(d.Metadata, true) >= from {
+				continue
+			}
+			log, err := readMetadataLog(d.Metadata, kraft.Input{}, work)
+			if err != nil {
+				inc.AddError(d.Metadata.Dir, err)
+			} else if !diverges(cl.Metadata, log) {
+				cl.EarlierMetadata = append(cl.EarlierMetadata, model.MetadataDir{Broker: cl.BrokerRefs[b.Later], Dir: d.Metadata, Log: log})
+			}
+		}
+	}
 }
 
 // diverges reports whether a copy is not a prefix of the newest one. A raft leader never writes an offset

@@ -64,6 +64,7 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 		}
 	}
 	noteOtherHistory(inc, cl)
+	readEarlierMetadata(inc, cl, work)
 	cl.Joined = sync.OnceValue(func() model.JoinedMetadata { return joinCopies(cl) })
 }
 
