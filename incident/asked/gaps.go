@@ -43,13 +43,14 @@ func (c *comparison) suspect(ctx context.Context) *model.Suspicion {
 }
 
 // wasAwayTooLong reports whether the leader can have written and removed a tombstone without this replica. The metadata show that
-// only once the broker is back. A log that was fetched again since has missed nothing.
+// only for an absence that has ended. A log that was fetched again since has missed nothing.
 func (c *comparison) wasAwayTooLong() bool {
-	if c.own.Activity().IsLocked() {
-		return !c.own.WasMovedAside() && missed.MayHaveMissedAny(c.p, c.own)
+	if !c.own.WasMovedAside() && missed.MayHaveMissedAny(c.p, c.own) {
+		return true
 	}
 	watermarks := c.own.Log.Partition.LogDir.HighWatermarks
-	if watermarks == nil || c.own.Log.Empty() || c.State.Log.End <= c.From {
+	isBehind := !c.own.Log.Empty() && c.From < c.State.Log.End
+	if c.own.Activity().IsLocked() || watermarks == nil || !isBehind {
 		return false
 	}
 	stopped := c.own.Disk.Window.Times.Of(watermarks.File)

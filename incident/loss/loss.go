@@ -214,7 +214,7 @@ func goneFrom(p *model.Partition, leader, h *model.Copy) ([]diff.Gone, error) {
 		}
 	}
 	if lacksValuesByItself(p, leader) {
-		list = lists.Without(list, func(g diff.Gone) bool { return g.Reason == diff.Latest })
+		list = withoutSharedValues(p, h, list)
 	}
 	if list, err = (cleaning.Pair{Partition: p, Log: leader, Holder: h}).Unexplained(list); err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/format/restorecall"
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -44,10 +45,33 @@ func goneBesideOutline(p *model.Partition, outline, holder *model.Copy) ([]diff.
 	return gone, nil
 }
 
+// standsForRunningLeader reports whether a log is what the running cluster has shown of its leader, or a replica in sync with that.
+func standsForRunningLeader(p *model.Partition, c *model.Copy) bool {
+	isInSync := p.Asked != nil && p.Asked.StandsForLeader && c == p.Ruling.LeaderCopy
+	return c.IsOutline || isInSync
+}
+
 // lacksValuesByItself reports whether a value that a compacted replica once had, and lacks now in the same history, shows no loss of
 // the partition. Its own cleaner may be ahead of the leader's, and a log that was moved aside may have missed the tombstone.
 func lacksValuesByItself(p *model.Partition, c *model.Copy) bool {
 	return p.Asked.IsSynced() && c == p.Ruling.LeaderCopy && (c.Broker != *p.Ruling.Leader || c.WasMovedAside())
+}
+
+// withoutSharedValues leaves of a holder's latest values only those at which the leader has a later epoch. A replica that has
+// fetched a compacted log lacks the entries of the epochs that the cleaner had emptied, so its own files may not show that fork.
+func withoutSharedValues(p *model.Partition, holder *model.Copy, gone []diff.Gone) (out []diff.Gone) {
+	for _, g := range gone {
+		if g.Reason == diff.Latest {
+			e := holder.EpochAt(g.From)
+			fork, found := lists.Find(p.Asked.State.Log.Epochs, func(x restorecall.Epoch) bool { return x.Epoch > e })
+			if !found || fork.Start >= g.To || holder.EpochAt(g.To-1) != e {
+				continue
+			}
+			g = diff.Gone{From: max(g.From, fork.Start), To: g.To, Reason: diff.Other}
+		}
+		out = append(out, g)
+	}
+	return out
 }
 
 // inOtherEpochs returns a holder's offsets at which the leader has another epoch, or has ended.

@@ -161,7 +161,7 @@ func (s *shortLog) forkIn(p *model.Partition, log *model.Copy) (offset int64, is
 		isLater := s.Dated && began[e] > s.WrittenMs
 		// A start that fails cuts leader-epoch-checkpoint to the log's end, and leaves the high watermark. That file alone
 		// therefore does not overrule a clean election.
-		isDoubted := s.isKept || model.UncleanAfter(p, s.latestEpoch) || (log.IsOutline && endsBefore(p, e))
+		isDoubted := s.isKept || model.UncleanAfter(p, s.latestEpoch) || (standsForRunningLeader(p, log) && endsBefore(p, e))
 		isUnknownToFile := s.hasEpochFile && isDoubted && cleanSuccession(p, s.latestEpoch, e) == nil
 		if isLater || isUnknownToFile {
 			return min(model.StartOrLogEnd(log, e), log.Log.LogEndOffset), true
@@ -259,7 +259,7 @@ func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.L
 
 // isFinalEnd reports whether a log will not fetch the offsets after its end. A single disk may be that of a follower.
 func isFinalEnd(p *model.Partition, log *model.Copy) bool {
-	if log.IsOutline {
+	if standsForRunningLeader(p, log) {
 		return true
 	}
 	last := p.Metadata.Last()
