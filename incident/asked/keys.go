@@ -121,10 +121,11 @@ func (c *comparison) judgeBeside(leader *model.Copy, s *model.Suspicion) {
 	for _, m := range pair.Missed {
 		switch {
 		case m.Index == leader.Index && c.holeIn(m.Values) != nil:
-			// Either this replica has lost those values, or the leader has missed their tombstones. Only the first takes one fault, and
-			// the backup of a refetch keeps the other explanation.
+			// Either this replica has lost those values, or the leader has missed their tombstones. The first is assumed only if
+			// nothing shows that the leader was away for long enough. The backup of a refetch keeps the other explanation.
+			wasAwayTooLong := m.RetentionMs >= 0
 			lacked = append(lacked, m.Values...)
-			leaderLacks = leaderLacks || !m.MayBeLoss
+			leaderLacks = leaderLacks || wasAwayTooLong || !m.MayBeLoss
 		case m.Index == leader.Index:
 			leaderLacks = true
 		case model.IsDisputed(m):

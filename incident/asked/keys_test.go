@@ -38,6 +38,39 @@ func keysResult(p *model.Partition) string {
 	return strings.Join(said, ", ")
 }
 
+// besideLeader opens the replica of broker 1, whose running leader has another log.
+func besideLeader(t *testing.T, history, own, leaders string) *incident.Incident {
+	leader := fakecluster.NewLeader(t, 2, filepath.Join(scenario.Dir(t, history+"replica 2 "+leaders), "broker-2"))
+	inc := scenario.Open(t, history+"replica 1 "+own+" ; metadata", incident.Options{Files: true})
+	cl := inc.Clusters[0]
+	cl.Survey = leader.Survey(1)
+	cl.Survey.Partitions["t-0"].Settings.CleanupPolicy = "compact"
+	leader.Serve(cl)
+	return inc
+}
+
+// The tombstone of the value at offset 1 was at offset 3. One replica has removed both, and the other has fetched only the gap.
+func TestALongAbsenceShowsWhoHasMissedATombstone(t *testing.T) {
+	const (
+		cleaned = "e0:0..1 ; segment 2 ; records e0:2..3 e0:4..6 ; cleaner 5 ; hw 6"
+		missed  = "e0:0..3 e0:4..6 ; hw 6"
+	)
+	away := func(absent, other int) string {
+		return fmt.Sprintf("create %[2]d,%[1]d cleanup.policy=compact delete.retention.ms=300000\nfence %[1]d ; change isr=%[2]d\n"+
+			"write e0:3..6\nwait\nunfence %[1]d ; change isr=1,2\n", absent, other)
+	}
+	for _, row := range []struct{ rule, history, own, leader, want string }{
+		{"this replica, which has lost nothing", away(1, 2), missed, cleaned, "fetched, disputed"},
+		{"the leader, so that this replica is not fetched again", away(2, 1), cleaned, missed, "fetched, differs"},
+	} {
+		t.Run(row.rule, func(t *testing.T) {
+			if got := keysResult(scenario.Partition(t, besideLeader(t, row.history, row.own, row.leader))); got != row.want {
+				t.Errorf("got %q, want %q", got, row.want)
+			}
+		})
+	}
+}
+
 func TestKeysAreComparedOnSuspicion(t *testing.T) {
 	const (
 		gap = "e0:0..3 ; segment 6 ; records e0:6..9"
@@ -76,15 +109,9 @@ func TestKeysAreComparedOnSuspicion(t *testing.T) {
 		{"a user who may not read gets no doubt", gap + cleaned, gap + cleaned, mayNotRead, ""},
 	} {
 		t.Run(row.rule, func(t *testing.T) {
-			const topic = "create 1,2 cleanup.policy=compact\n"
-			leader := fakecluster.NewLeader(t, 2, filepath.Join(scenario.Dir(t, topic+"replica 2 "+row.leader), "broker-2"))
-			inc := scenario.Open(t, topic+"replica 1 "+row.own+" ; metadata", incident.Options{Files: true})
-			cl := inc.Clusters[0]
-			cl.Survey = leader.Survey(1)
-			cl.Survey.Partitions["t-0"].Settings.CleanupPolicy = "compact"
-			leader.Serve(cl)
+			inc := besideLeader(t, "create 1,2 cleanup.policy=compact\n", row.own, row.leader)
 			if row.change != nil {
-				row.change(cl)
+				row.change(inc.Clusters[0])
 			}
 			if got := keysResult(scenario.Partition(t, inc)); got != row.want {
 				t.Errorf("got %q, want %q", got, row.want)
