@@ -18,7 +18,7 @@ import (
 // Find sets Partition.Changed. Only with Options.CountDifferences does it count what was appended, deleted or cleaned.
 // The error is a failed read.
 func Find(opt *model.Options, p *model.Partition, losses *loss.Finder) error {
-	j := &judge{opt: opt, p: p, losses: losses}
+	j := &judge{opt: opt, p: p, losses: losses, beginningAt: map[int64][]int{}}
 	j.row.IsInternal = slices.Contains(model.InternalTopics, p.Topic)
 	for _, earlier := range p.Cluster.Earlier {
 		before, after := directoryOn(p, earlier), directoryOn(p, earlier.Later)
@@ -42,6 +42,8 @@ type judge struct {
 	losses  *loss.Finder
 	row     model.ChangeRow
 	dropped []dropped
+	// beginningAt has the indexes of the changes that add has entered into row, by their From.
+	beginningAt map[int64][]int
 }
 
 // directoryOn returns the log that one copy of a broker has under the partition's own name, or nil.
@@ -108,7 +110,8 @@ var unusual = []model.ChangeKind{model.ChangeGone, model.ChangeOldestGone, model
 // add enters a change of one log, and joins it with the same change on other brokers.
 func (j *judge) add(c *model.Copy, x model.Change) {
 	x.IsOrdinary = !slices.Contains(unusual, x.Kind)
-	for other := range lists.Pointers(j.row.Changes) {
+	for _, i := range j.beginningAt[x.From] {
+		other := &j.row.Changes[i]
 		x.Brokers = other.Brokers
 		if reflect.DeepEqual(x, *other) {
 			other.Brokers = lists.AppendNew(other.Brokers, c.Broker)
@@ -116,6 +119,7 @@ func (j *judge) add(c *model.Copy, x model.Change) {
 		}
 	}
 	x.Brokers = []model.BrokerRef{c.Broker}
+	lists.AppendAt(j.beginningAt, x.From, len(j.row.Changes))
 	j.row.Changes = append(j.row.Changes, x)
 }
 

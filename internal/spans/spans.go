@@ -19,6 +19,17 @@ func Append[S ~span](list []S, s S) []S {
 	return append(list, s)
 }
 
+// Insert adds s to a merged list, in place. It finds its neighbours in logarithmic time.
+func Insert[S ~span](list []S, s S) []S {
+	joined := span(s)
+	first := sort.Search(len(list), func(i int) bool { return span(list[i]).To >= joined.From })
+	end := sort.Search(len(list), func(i int) bool { return span(list[i]).From > joined.To })
+	if first < end {
+		joined = span{min(joined.From, span(list[first]).From), max(joined.To, span(list[end-1]).To)}
+	}
+	return slices.Replace(list, first, end, S(joined))
+}
+
 // Merge returns the ranges sorted, with those that touch or overlap joined.
 func Merge[S ~span](list []S) (out []S) {
 	for _, s := range slices.SortedFunc(slices.Values(list), func(a, b S) int { return cmp.Compare(span(a).From, span(b).From) }) {

@@ -2,6 +2,7 @@ package spans
 
 import (
 	"math/bits"
+	"slices"
 	"testing"
 )
 
@@ -30,6 +31,7 @@ func TestAgainstBitSets(t *testing.T) {
 			for to := from + 1; to <= n; to++ {
 				r := bitsOf(span{from, to})
 				for name, ok := range map[string]bool{
+					"Insert":         slices.Equal(Insert(slices.Clone(list), span{from, to}), Merge(append(slices.Clone(list), span{from, to}))),
 					"Clip":           bitsOf(Clip(list, from, to)...) == set&r,
 					"Intersect":      bitsOf(Intersect(list, []span{{from, to}})...) == set&r,
 					"Gaps":           bitsOf(Gaps(list, from, to)...) == r&^set,

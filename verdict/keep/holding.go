@@ -23,15 +23,9 @@ const AnyEpoch = math.MinInt32
 
 // Add adds the offsets [from, to) of an epoch.
 func (h Holding) Add(epoch int32, from, to int64) {
-	if from >= to {
-		return
+	if from < to {
+		h[epoch] = spans.Insert(h[epoch], replica.Span{From: from, To: to})
 	}
-	list := h[epoch]
-	if n := len(list); n > 0 && from < list[n-1].From {
-		h[epoch] = spans.Merge(append(list, replica.Span{From: from, To: to}))
-		return
-	}
-	h[epoch] = spans.Append(list, replica.Span{From: from, To: to})
 }
 
 // Remove removes the offsets [from, to) from every epoch.
