@@ -3,6 +3,7 @@ package exportrun
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"os"
 	"strings"
@@ -133,15 +134,27 @@ func (t *Target) Saved() (*input.SavedFile, error) {
 	return t.recorder.Finish()
 }
 
+// maxFileName is the limit of the usual file systems, in bytes.
+const maxFileName = 255
+
+// fileName returns the name of a partition's file. If that would be too long, a checksum replaces the end of the topic's name.
+func fileName(p *model.Partition, suffix string) string {
+	if len(p.Name)+len(suffix) <= maxFileName {
+		return p.Name + suffix
+	}
+	end := fmt.Sprintf("~%08x-%d%s", crc32.ChecksumIEEE([]byte(p.Topic)), p.Number, suffix)
+	return p.Name[:maxFileName-len(end)] + end
+}
+
 // partition returns the writer for a partition's records.
 func (t *Target) partition(p *model.Partition, out *inventory.ExportedPartition) (*fileWriter, error) {
 	if t.dir == nil {
 		out.File = t.name
 		return t.shared, nil
 	}
-	name := p.Name + "." + string(t.Format)
+	name := fileName(p, "."+string(t.Format))
 	if t.taken[name] {
-		name = p.Name + "." + p.TopicID + "." + string(t.Format) // two topics had the same name
+		name = fileName(p, "."+p.TopicID+"."+string(t.Format)) // two topics had the same name
 	}
 	if t.taken[name] {
 		return nil, fmt.Errorf("two partitions would be written to %s: give the inputs of one cluster", name)

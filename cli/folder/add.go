@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"kafsck/cli/input"
 	"kafsck/cli/statement"
 	"kafsck/format/archive"
 	"kafsck/incident"
 	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/verdict/nodes"
@@ -33,6 +35,13 @@ func Add(name string, paths []string, c Command) (*Run, error) {
 	if !CanKeep(inc, c.Stated) {
 		return nil, exit.Usagef("--keep needs the entire log directories or the bundles of one cluster, without --broker, --topic and --partition")
 	}
+	source, bundles, err := sourceOf(inc, paths)
+	if err != nil {
+		return nil, err
+	}
+	if path, found := lists.Find(source.Outside, func(path string) bool { return !utf8.ValidString(path) }); found {
+		return nil, exit.Usagef("--keep cannot record the path %q, because it is not UTF-8", path).Hint("rename that folder, or give bundles of kafsck collect")
+	}
 	var f *Folder
 	if Is(name) {
 		f, err = Open(name)
@@ -44,10 +53,6 @@ func Add(name string, paths []string, c Command) (*Run, error) {
 	}
 	if f.ClusterID != inc.Clusters[0].ID {
 		return nil, exit.Usagef("--keep %s: that incident is of the cluster %q, and these inputs are of %q", name, f.ClusterID, inc.Clusters[0].ID).Hint("name a new folder")
-	}
-	source, bundles, err := sourceOf(inc, paths)
-	if err != nil {
-		return nil, err
 	}
 	if err := f.Verify(c); err != nil {
 		return nil, err

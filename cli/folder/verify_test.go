@@ -176,3 +176,17 @@ func TestKeptRecordsAreNeverLeftOut(t *testing.T) {
 	d.must(os.Remove("f/evidence-1.kept/" + name))
 	d.wantRefusal(name + " is absent")
 }
+
+func TestAPathThatIsNotUTF8IsRefusedAtOnce(t *testing.T) {
+	const latin1 = "donn\xe9es"
+	d := newDesk(t)
+	if os.Mkdir(latin1, 0o755) != nil {
+		t.Skip("this file system takes only UTF-8")
+	}
+	d.copy(elected, latin1+"/in")
+	_, err := Add("f", []string{latin1 + "/in"}, d.command())
+	d.wantText(err, "not UTF-8")
+	if Is("f") {
+		t.Error("the folder was made")
+	}
+}
