@@ -96,6 +96,7 @@ func (w *dirPlanner) repairLog() {
 		cause = cut.why
 	}
 	w.add(r.Action, nil, r.Subject, slices.Insert(r.Evidence, 0, cause)...)
+	w.NoteTornTail(r.Torn)
 }
 
 // stateFetchedKeys states that a truncated replica will fetch values which its cleaner had removed. Tombstones that the

@@ -129,7 +129,7 @@ func TestConsequences(t *testing.T) {
 		{"Cutting a batch above the high watermark loses nothing that was committed", []string{"0-9 10-19~ hw=10"}, 10, 10, ""},
 		{"A log that ends below its high watermark has lost committed offsets", []string{"0-9 10-19~ hw=20"}, 10, 10, "committed 10-19, on [], perhaps on []"},
 		{"A replica with intact batches there is named, although they cannot be compared", []string{"0-9 10-19~ hw=20", "0-9 10-19"}, 10, 10, "committed 10-19, on [], perhaps on [2]"},
-		{"A replica with the same truncated records is named", []string{"0-9 10-19 hw=20", "0-9 e1 10-19 leader", "0-9 10-19"}, 10, 10, "committed 10-19, on [3], perhaps on []"},
+		{"A replica that the plan truncates too is not named", []string{"0-9 10-19 hw=20", "0-9 e1 10-19 leader", "0-9 10-19"}, 10, 10, "committed 10-19, on [], perhaps on []"},
 		{"Records below the log start are not promised", []string{"0-9 10-19 zeros logstart=5"}, 20, 15, ""},
 		{"Records of unchanged segments are promised too", []string{"0-9 | 10-19 | 20-29 zeros"}, 30, 30, ""},
 		{"A last segment that is renamed back raises the log end", []string{"0-9 [segment 10 suffix=.deleted] 10-19 [file 00000000000000000010.index zeros=0] hw=20"}, 20, 20, ""},
@@ -148,6 +148,28 @@ func TestConsequences(t *testing.T) {
 			}
 			if promise := p.Promises[0]; strings.Join(got, "; ") != r.want || promise.LogEndOffset != r.end || *promise.Records != r.records {
 				t.Errorf("%q; the log ends at %d with %d records", got, promise.LogEndOffset, *promise.Records)
+			}
+		})
+	}
+}
+
+func TestHoldersAreThoseAfterThePlan(t *testing.T) {
+	t.Parallel()
+	const fork, leader = "0-9 10-19 hw=20", "0-9 e1 10-19 leader"
+	for _, r := range []struct {
+		name     string
+		replicas []string
+		skip     []string
+		want     string
+	}{
+		{"Two followers with the same fork do not count on each other", []string{fork, leader, fork}, nil, "10-19[], committed on []"},
+		{"A follower that the plan leaves alone counts", []string{fork, leader, fork}, []string{"3:t-0"}, "10-19[3], committed on [3]"},
+		{"Only the one that is left alone counts", []string{fork, leader, fork, fork}, []string{"4:t-0"}, "10-19[4], committed on [4]"},
+	} {
+		t.Run(r.name, func(t *testing.T) {
+			_, list := drawn(t, repair.BuildOptions{Skip: r.skip}, r.replicas...)
+			if got := fmt.Sprintf("%s, committed on %v", plantest.Losses(list[0].Loses), list[0].Committed.HeldBy); got != r.want {
+				t.Errorf("got %s, want %s", got, r.want)
 			}
 		})
 	}

@@ -233,7 +233,10 @@ func newLayout(p *plan.Plan) (*layout, error) {
 	for i, promise := range slices.Backward(p.Promises) {
 		l.promises[at{l.roots[promise.Root], promise.Dir}] = &p.Promises[i]
 	}
-	return l, l.place()
+	if err := l.place(); err != nil {
+		return nil, err
+	}
+	return l, l.checkHolders()
 }
 
 // checkInseparable refuses to carry out only some of the actions that belong together.

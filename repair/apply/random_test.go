@@ -53,7 +53,9 @@ func TestRepairOfRandomDamage(t *testing.T) {
 				}
 			}
 			if len(p.Actions) > 0 {
-				batchesKept(t, written, p, dir, confirmedInto(t, p))
+				out := confirmedInto(t, p)
+				batchesKept(t, written, p, dir, out)
+				holdersKeep(t, written, p, out)
 			}
 		})
 	}

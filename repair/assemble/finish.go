@@ -53,6 +53,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 		promise.Root = b.Roots[promise.Root].Index
 	}
 	LinkPromises(p)
+	b.settleHolders()
 	for left := range lists.Pointers(p.Left) {
 		if r := left.Root; r != nil {
 			if n := b.Roots[*r].Index; n >= 0 {

@@ -34,6 +34,7 @@ type Planner struct {
 	files     map[plan.FileKey]*logdir.File // the files that Piece has referred to
 	bundles   map[*bundle.Bundle]*Target    // the bundles that BatchPiece has referred to
 	missing   []*bundle.Missing             // see Lacks
+	tornTails map[string]*plan.PlanLoss     // by action; see NoteTornTail
 }
 
 // NewPlanner makes a root of every log directory, and of every partition directory that was given

@@ -78,7 +78,8 @@ func (s *editor) describe() {
 		s.changedAt(cut.From)
 	}
 	if s.Action.Kind == plan.CutTail && s.TornTail != nil {
-		s.Evidence = append(s.Evidence, s.describeTornTail(s.TornTail.At))
+		at := s.TornTail.At
+		s.Torn = &plan.PlanLoss{From: at.From, To: at.To, HeldBy: s.holders(s.Others, at.From, at.To)}
 	}
 	s.checkCleaning()
 	s.Subject = strings.Join(words.First(s.clauses, 4), "; ")

@@ -54,6 +54,7 @@ type Result struct {
 	Filled    []replica.Span // holes that are at least partly filled
 	Restored  []replica.Span // offsets that are complete again
 	Lacking   []replica.Span // offsets that stay missing or are dropped
+	Torn      *plan.PlanLoss // the offsets of a partly written batch that is cut off, or nil
 
 	Unresolved map[finding.Code]bool // findings that still apply afterwards
 	TooDamaged bool                  // there are more than MaxHoles

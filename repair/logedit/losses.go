@@ -5,12 +5,9 @@ import (
 
 	"kafsck/diff/splice"
 	"kafsck/incident"
-	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/spans"
-	"kafsck/internal/words"
-	"kafsck/repair/assemble"
 	"kafsck/repair/plan"
 	"kafsck/replica"
 )
@@ -22,16 +19,6 @@ func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 		return nil
 	}
 	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: s.holders(s.Others, h.From, hw), Note: "the batches are missing, but the high watermark shows that committed records existed"}}
-}
-
-// describeTornTail describes the offsets that are missing because of a partly written batch, and which brokers have
-// them.
-func (s *editor) describeTornTail(at finding.Location) string {
-	text := "this replica lacks " + words.Offsets(at.From, at.To)
-	if held := s.holders(s.Others, at.From, at.To); len(held) > 0 {
-		return text + ", so the leader must be a replica that has them: " + assemble.Brokers(words.Each(held))
-	}
-	return text + ", and no other replica among the inputs has them intact"
 }
 
 // brokersWith returns the ids of the brokers whose logs satisfy has.
@@ -55,7 +42,7 @@ func (s *editor) holding(other *replica.Log, from, to int64) splice.Holding {
 	return holdings[0]
 }
 
-// holders returns the brokers whose copies have all of this log's records in [from, to).
+// holders returns the brokers whose copies have all of this log's records in [from, to) before the plan.
 func (s *editor) holders(copies []*model.Copy, from, to int64) []int32 {
 	return brokersWith(copies, func(other *replica.Log) bool { return s.holding(other, from, to).Answer() == splice.Same })
 }

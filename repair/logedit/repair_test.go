@@ -181,7 +181,7 @@ func TestTruncation(t *testing.T) {
 	const diverged, elected = "0-9 10-19 | 20-29", "0-9 e1 10-19 20-29"
 	checkRules(t, []rule{
 		{"A replica is truncated where it diverges from the leader", []string{diverged, elected + " leader"}, outcome{plan.Truncate, "0-9", "10-29[]", true}},
-		{"The loss names a replica that has the same records", []string{diverged, elected + " leader", diverged}, outcome{plan.Truncate, "0-9", "10-29[3]", true}},
+		{"A replica with the same records is no holder if the plan truncates it too", []string{diverged, elected + " leader", diverged}, outcome{plan.Truncate, "0-9", "10-29[]", true}},
 		{"A swapped batch below the divergence stays", []string{"0-9 20-29 10-19 30-39", "0-9 10-19 e1 20-29 leader"}, outcome{plan.Truncate, "0-9 10-19", "20-39[]", true}},
 		{"The leader is never truncated", []string{diverged + " leader", elected}, outcome{}},
 		{"One other replica is not enough if the leader is unknown", []string{diverged, elected}, outcome{}},

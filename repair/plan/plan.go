@@ -201,7 +201,7 @@ type PlanLoss struct {
 	From    int64  `json:"from"`
 	To      int64  `json:"to"`
 	Records *int64 `json:"records"` // nil: the bytes cannot be decoded
-	// HeldBy are the brokers that keep all of these offsets, with the same epochs and CRCs.
+	// HeldBy are the brokers that keep all of these offsets after the entire plan, with the same epochs and CRCs.
 	HeldBy []int32 `json:"heldBy"`
 	Note   string  `json:"note,omitempty"`
 }
