@@ -12,7 +12,6 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/tails"
 	"kafsck/internal/lists"
-	"kafsck/logdir"
 )
 
 // FactsOf returns the facts of a partition. It is the only function in this package that needs open logs, so a
@@ -36,7 +35,7 @@ func FactsOf(p *model.Partition) *model.Facts {
 	if p.Ruling.Removed || p.Metadata.Foreign {
 		return f
 	}
-	f.HasRecords = hasRecords(p)
+	f.HasRecords = p.HasRecords()
 	f.Locked = lockedReplicas(p)
 	findExtension(p, f)
 	f.MayHaveCrashed = p.MayHaveCrashed()
@@ -143,6 +142,20 @@ func findStopped(p *model.Partition, f *model.Facts) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
+	unnoticed := unnoticedNewDisks(p)
+	f.StartsEmpty = len(unnoticed) > 0
+	f.Stopped = Union(f.Stopped, BrokerRefs(slices.Concat(p.EmptyLeaders(), unnoticed)...)...)
+}
+
+// unnoticedNewDisks returns the brokers that have lost their replica with a disk, although the metadata show them as running.
+func unnoticedNewDisks(p *model.Partition) []int32 {
+	last := p.Metadata.Last()
+	if last == nil {
+		return nil
+	}
+	return lists.Filter(last.Replicas, func(id int32) bool {
+		return p.LacksDirectory(id) && p.Cluster.HasUnusedDisk(id) && model.IsInService(p.Cluster, id)
+	})
 }
 
 // emptyBrokers returns the assigned brokers whose disks are formatted, and have not been used since.
@@ -181,7 +194,7 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 	switch {
 	case crash != nil:
 		f.MayLead, f.Awaited = crash.MayLead, crash.Awaited
-	case ledByDead:
+	case ledByDead, p.Ruling.Leader != nil && slices.Contains(p.EmptyLeaders(), p.Ruling.Leader.ID):
 		f.MayLead = last.isr
 	case p.Ruling.Leader != nil:
 		if isr := p.Ruling.Eligible; len(isr) > 1 && slices.ContainsFunc(isr, func(id int32) bool { return lacksCommitted(p, id) }) {
@@ -210,7 +223,7 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 		}
 	}
 	for _, id := range f.MayLead {
-		if !lacksDirectory(p, id) {
+		if !p.LacksDirectory(id) {
 			continue
 		}
 		f.Harmful = append(f.Harmful, id)
@@ -219,7 +232,7 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
-	if hasRecords(p) {
+	if p.HasRecords() {
 		f.Harmful = lists.AppendNew(f.Harmful, emptyBrokers(p)...)
 	}
 }
@@ -228,28 +241,17 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 // assignment. A reassignment can have put a broker first that has no directory yet. It has to start last, so the choice
 // then falls on the next one.
 func uncleanChoices(p *model.Partition, assigned []int32) []int32 {
-	if at := slices.IndexFunc(assigned, func(id int32) bool { return !lacksDirectory(p, id) }); at >= 0 {
+	if at := slices.IndexFunc(assigned, func(id int32) bool { return !p.LacksDirectory(id) }); at >= 0 {
 		return assigned[:at+1]
 	}
 	return assigned
-}
-
-// lacksDirectory reports whether a broker among the inputs has no replica of a partition that has records. Its start
-// creates an empty one.
-func lacksDirectory(p *model.Partition, id int32) bool {
-	return slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) &&
-		!slices.ContainsFunc(p.Live(), func(c *model.Copy) bool { return c.Broker.ID == id && !c.IsMissing() }) && hasRecords(p)
-}
-
-func hasRecords(p *model.Partition) bool {
-	return slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return !c.Log.Empty() })
 }
 
 // lacksCommitted reports whether a broker's replica ends below the high watermark of any replica.
 func lacksCommitted(p *model.Partition, id int32) bool {
 	live := p.ReadableLive()
 	i := slices.IndexFunc(live, func(c *model.Copy) bool { return c.Broker.ID == id })
-	return lacksDirectory(p, id) || i >= 0 && slices.ContainsFunc(live, func(c *model.Copy) bool {
+	return p.LacksDirectory(id) || i >= 0 && slices.ContainsFunc(live, func(c *model.Copy) bool {
 		return c.Log.HighWatermark != nil && *c.Log.HighWatermark > live[i].Log.LogEndOffset
 	})
 }
@@ -287,6 +289,10 @@ func TruncatedTo(p *model.Partition, leader, follower *model.Copy) int64 {
 // damaged. A stopped broker's metadata ends when it stopped, so without newer metadata any missing broker may have been
 // elected since.
 func findUnchecked(p *model.Partition, f *model.Facts) {
+	// Metadata from before the loss of a disk do not show whether its broker was the last in-sync replica by then.
+	if f.StartsEmpty && len(f.NoDirectory) == 0 {
+		f.Unchecked = lists.Filter(model.VoterIDs(p.Cluster), p.Cluster.IsAbsent)
+	}
 	absent := p.AbsentReplicas().NotGiven
 	if len(absent) == 0 {
 		return
@@ -295,7 +301,7 @@ func findUnchecked(p *model.Partition, f *model.Facts) {
 	for _, id := range absent {
 		leads := p.Ruling.Leader != nil && p.Ruling.Leader.ID == id || slices.Contains(f.MayLead, id)
 		if leads || !current || slices.Contains(f.Stopped, BrokerRefs(id)[0]) {
-			f.Unchecked = append(f.Unchecked, id)
+			f.Unchecked = lists.AppendNew(f.Unchecked, id)
 		}
 	}
 }

@@ -119,6 +119,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 	if len(f.MayLead) > 0 {
 		r.leaderless = append(r.leaderless, x)
 	}
+	r.StartsEmpty = r.StartsEmpty || f.StartsEmpty
 	for _, id := range f.NoDirectory {
 		r.NoDirectory = append(r.NoDirectory, Replica{p.Name, id})
 	}

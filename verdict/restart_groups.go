@@ -117,6 +117,8 @@ type Leadership struct {
 	NeedsUnclean bool
 	// NoDirectory are the replicas that Kafka may elect although they would start empty.
 	NoDirectory []Replica
+	// StartsEmpty is set if a broker has lost a disk, and the metadata are from before that.
+	StartsEmpty bool
 	contested   []contest
 	// leaderless has an entry for each partition that needs an election.
 	leaderless []contest

@@ -38,6 +38,8 @@ type Facts struct {
 	Harmful []int32
 	// NoDirectory lists the Harmful replicas whose disks have no directory for the partition.
 	NoDirectory []int32
+	// StartsEmpty is set if a broker has lost its replica with a disk, and the metadata are from before that.
+	StartsEmpty bool `cbor:",omitempty"`
 	// ShortISR is the ISR of a partition that has a leader, if an ISR member lacks committed records. Kafka can elect
 	// that member once the entire ISR has been stopped.
 	ShortISR []int32

@@ -29,7 +29,7 @@ func (st *Starter) addCautions(s *model.BrokerStart) {
 			switch {
 			case fetched > 0 && assigned >= 0 && known.Changes[assigned].Offset >= fetched:
 				sp.Unsure = cmp.Or(sp.Unsure, "a broker without its own metadata log starts from the controller's snapshot, and may rename partitions created after that snapshot to -stray")
-			case hasNewDirectoryID(m, node.ID, d.LogDir):
+			case hasNewDirectoryID(st.cl, node.ID, d.LogDir):
 				sp.Unsure = cmp.Or(sp.Unsure, "the directory.id differs from the one in the broker's registration, so the controller may not elect this replica when the broker starts")
 			}
 		}
@@ -53,7 +53,7 @@ func (st *Starter) fetchedSnapshot(node *logdir.Broker) (end int64) {
 	return end
 }
 
-func hasNewDirectoryID(m *kraft.Log, id int32, d *logdir.LogDir) bool {
-	b := m.Brokers[id]
-	return b != nil && len(lists.Last(b.Events).LogDirs) > 0 && wholeMeta(d) && !isRegistered(m, id, d)
+func hasNewDirectoryID(cl *model.Cluster, id int32, d *logdir.LogDir) bool {
+	b := cl.Metadata.Brokers[id]
+	return b != nil && len(lists.Last(b.Events).LogDirs) > 0 && wholeMeta(d) && !cl.IsRegistered(id, d)
 }

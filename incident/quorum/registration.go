@@ -44,15 +44,6 @@ func keepsMajority(voters []int32, without []*logdir.Broker) bool {
 	return len(voters) == 0 || len(left) > len(voters)/2
 }
 
-// isRegistered reports whether a directory is in the current registration of a broker.
-func isRegistered(m *kraft.Log, id int32, d *logdir.LogDir) bool {
-	if m.Brokers[id] == nil || !d.HasMeta() {
-		return false
-	}
-	last := lists.Last(m.Brokers[id].Events)
-	return last.Kind != kraft.Unregistered && slices.ContainsFunc(last.LogDirs, func(u wire.UUID) bool { return u.String() == d.Meta.DirectoryID })
-}
-
 // RegisteredOwner finds a directory of b that is registered to another broker, and that broker's id.
 func RegisteredOwner(cl *model.Cluster, b *logdir.Broker) (dir *logdir.LogDir, owner int32) {
 	if cl.Metadata == nil || !b.IDKnown {
@@ -60,7 +51,7 @@ func RegisteredOwner(cl *model.Cluster, b *logdir.Broker) (dir *logdir.LogDir, o
 	}
 	for _, id := range lists.SortedKeys(cl.Metadata.Brokers) {
 		for _, d := range b.Dirs {
-			if id != b.ID && isRegistered(cl.Metadata, id, d) {
+			if id != b.ID && cl.IsRegistered(id, d) {
 				return d, id
 			}
 		}
@@ -116,7 +107,7 @@ func rivalFor(cl *model.Cluster, b *logdir.Broker, id int32) *logdir.Broker {
 func relabelledDisk(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstacle {
 	for _, other := range inc.Case.Brokers {
 		for _, d := range other.Dirs {
-			if other.ID == b.ID && other.ClusterID == b.ClusterID || !isRegistered(cl.Metadata, b.ID, d) {
+			if other.ID == b.ID && other.ClusterID == b.ClusterID || !cl.IsRegistered(b.ID, d) {
 				continue
 			}
 			if !slices.ContainsFunc(b.Dirs, func(own *logdir.LogDir) bool { return own.Meta != nil && own.Meta.DirectoryID == d.Meta.DirectoryID }) {

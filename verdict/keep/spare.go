@@ -96,14 +96,19 @@ func servedElsewhere(p *model.Partition, c *model.Copy, sources []*model.Copy) H
 }
 
 // Abandoned returns a test of whether a replica truncates a piece as soon as it follows a leader, which takes no step if its
-// broker runs. An unclean election has left those records behind, so nothing proves that they were never committed.
+// broker runs. An unclean election has left those records behind, so nothing proves that they were never committed. Or the next
+// leader begins with an empty log.
 func Abandoned(p *model.Partition) func(Piece) bool {
 	lastUnclean := lastUncleanEpoch(p)
 	leaders := lists.Filter(p.ReadableLive(), func(c *model.Copy) bool {
 		return c == p.Ruling.LeaderCopy || (p.Ruling.Leader == nil && c.Broker.In(p.Ruling.Eligible))
 	})
 	held := onceEach(p, afterStart)
+	isLedEmpty := len(p.EmptyLeaders()) > 0
 	return func(x Piece) bool {
+		if isLedEmpty {
+			return true
+		}
 		isListed := func(k model.KnownLoss) bool { return k.Loss.Overlaps(x.From, x.To) }
 		followsUnclean := !p.Stale && 0 <= x.Epoch && x.Epoch < lastUnclean
 		if x.Copy.State != replica.Live || !followsUnclean || slices.ContainsFunc(p.Known.Losses, isListed) {
@@ -151,7 +156,8 @@ func TrustedLeader(p *model.Partition) *model.Copy {
 // prediction, and then only its log counts. The operator's word is not enough for that if the inputs contradict it.
 func survivorsOf(p *model.Partition) (list []Holding, leader *model.Copy) {
 	live := p.ReadableLive()
-	if len(live) == 0 || p.Removal != "" || p.Metadata.Foreign {
+	mayBeEmptied := p.Removal != "" || p.Metadata.Foreign || len(p.EmptyLeaders()) > 0
+	if len(live) == 0 || mayBeEmptied {
 		return []Holding{{}}, nil
 	}
 	last := p.Metadata.Last()

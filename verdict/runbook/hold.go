@@ -1,6 +1,7 @@
 package runbook
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -58,6 +59,9 @@ func (r *runbook) whyStopped(brokers []model.BrokerRef) string {
 		return "it was the last in-sync replica of " + words.Few(starts.Names(ofUsersFirst(last)), 1) + ", so a start can delete the only copy"
 	case own.Has(decision.Unmet) && !r.hasOnlyCopies():
 		return "a condition of the start does not hold"
+	case own.Has(decision.Election) && len(r.restart.NoDirectory) > 0:
+		empty := r.restart.NoDirectory[0]
+		return fmt.Sprintf("broker %d can lead %s with an empty log, which empties the other replicas", empty.Broker, empty.Partition)
 	case own.Has(decision.Unsaved) && r.hasUnkept():
 		return deletesUnsaved
 	case own.Has(decision.Election) || r.needsExtension():

@@ -185,7 +185,7 @@ func (r *runbook) isIncident() bool {
 	hasFault := c.Class() > verdict.Warning || c.Extension.Needed || r.lacksMetadata()
 	hasBegun := len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.restores() || r.waitsForStart()
 	hasWork := r.needsPlan() || r.electsBest() || r.deletedWhileDown()
-	startsEmpty := len(r.Metadata.EmptyDisks)+len(r.restart.NoDirectory) > 0
+	startsEmpty := len(r.Metadata.EmptyDisks)+len(r.restart.NoDirectory) > 0 || r.restart.StartsEmpty
 	hasFault = hasFault || r.Metadata.Quorum.Outage != nil || startsEmpty
 	return hasFault || hasBegun || hasWork
 }
