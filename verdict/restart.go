@@ -78,6 +78,7 @@ func (r *Restart) addPartition(p *model.Partition, f *model.Facts, advice *Advic
 		r.Release, _ = cl.ReleaseFor(broker.Latest, false)
 		r.ClusterID, r.ZooKeeper, r.Dead = cl.ID, cl.UsesZooKeeper(), cl.Dead
 		r.RestoredVoters = cl.Quorum.Restored
+		r.Observers = lists.SortedKeys(cl.Quorum.Replaced)
 		r.NewDisks = lists.Filter(cl.Dead, func(id int32) bool { return cl.Broker(id) != nil })
 	}
 	if len(f.Voters) > 0 {
@@ -375,11 +376,12 @@ func isOneOf(brokers []model.BrokerRef) func(id int32) bool {
 	}
 }
 
-// HasQuorumWithout reports whether a majority of the controllers is up, not counting dead ones and those for which down
-// returns true.
+// HasQuorumWithout reports whether a majority of the controllers is up, not counting dead ones, observers and those for
+// which down returns true.
 func (r *Restart) HasQuorumWithout(down func(id int32) bool) bool {
 	up := lists.Without(r.Voters, func(id int32) bool {
-		return down(id) || slices.Contains(r.Dead, id) && !slices.Contains(r.RestoredVoters, id)
+		isDead := slices.Contains(r.Dead, id) && !slices.Contains(r.RestoredVoters, id)
+		return down(id) || isDead || slices.Contains(r.Observers, id)
 	})
 	return len(r.Voters) == 0 || 2*len(up) > len(r.Voters)
 }

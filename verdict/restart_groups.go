@@ -134,10 +134,12 @@ type Applications struct {
 
 // ClusterFacts describes the cluster, for the commands of Kafka's tools.
 type ClusterFacts struct {
-	Release       broker.Version
-	ClusterID     string
-	ZooKeeper     bool
-	Voters        []int32
+	Release   broker.Version
+	ClusterID string
+	ZooKeeper bool
+	Voters    []int32
+	// Observers are those of Voters that cannot vote, because they have a new directory.id.
+	Observers     []int32
 	DynamicQuorum bool
 }
 

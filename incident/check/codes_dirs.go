@@ -106,13 +106,13 @@ var dirCodes = inScope(ScopeLogDir, []Code{
 		How:     "The metadata directory was wiped, not restored, or its volume was replaced (KAFKA-12181).",
 		Kafka:   "Starts as if the node had never voted: it may vote again in the same epoch. With one more node down, an election may lose committed metadata.",
 		Do: "Do not treat this as a new node. Keep it stopped, and save the other voters' metadata directories. " +
-			"With dynamic voters (kraft.version 1), run kafka-metadata-quorum.sh remove-controller with its old directory.id. " +
+			"With dynamic voters (kraft.version 1), check that kafka-metadata-quorum.sh describe --status shows a leader, and only then run remove-controller with its old directory.id. " +
 			"Then format it with --no-initial-controllers, never with --standalone. Start the node, and run add-controller once it has caught up. With static voters, start it only when two conditions hold. " +
 			"First, the others have elected a leader since it stopped (describe --status shows a higher LeaderEpoch), so its forgotten vote no longer counts. " +
 			"Second, a majority of all voters have zero lag (describe --replication). Do one node at a time. " +
 			"If the other voters are not a majority, start no node: the verdict on all nodes leads to their restore from the newest copy of any node.",
 		WhyNotRepaired: "a voter that lost its state may vote twice in one epoch, which can lose committed metadata"},
-	{Code: finding.QuorumLost, Scope: ScopeCase, Severities: severities(damage), Meaning: "No majority of the KRaft voters can meet, because voters are dead (--dead) or have other addresses than the metadata log has for them (--server-properties).",
+	{Code: finding.QuorumLost, Scope: ScopeCase, Severities: severities(damage), Meaning: "No majority of the KRaft voters can meet, because voters are dead (--dead), have a new directory.id, or have other addresses than the metadata log has for them (--server-properties).",
 		How:   "The disks of most controllers were lost, or the controllers of a dynamic quorum got new host names or ports at the same time.",
 		Kafka: "Elects no leader. The controllers keep running, and brokers exit after initial.broker.registration.timeout.ms.",
 		Do: "Start no node, and remove no __cluster_metadata-0: a broker may have the newest copy. The verdict on all nodes leads to the plan. " +
@@ -125,7 +125,8 @@ var dirCodes = inScope(ScopeLogDir, []Code{
 	{Code: finding.VoterDirectoryMismatch, Scope: ScopeCase, Severities: severities(warning, damage), When: "damage if no majority is left", Meaning: "A voter's directory.id in the quorum differs from the one in its metadata directory (kraft.version 1).",
 		How:   "The disk was reformatted, or metadata.log.dir was moved.",
 		Kafka: "Treats the node as an observer instead of a voter, so the quorum has one voter fewer than it lists (KIP-853).",
-		Do:    "Remove the old voter and add the new one: kafka-metadata-quorum.sh remove-controller, then add-controller."},
+		Do: "Check that kafka-metadata-quorum.sh describe --status shows a leader. Only then remove the old voter and add the new one, with remove-controller and add-controller. " +
+			"Without a leader, start the voters that are down. If one is gone for good, the verdict on all nodes with --dead leads to the plan for the quorum."},
 	{Code: finding.ReplicasMissing, Scope: ScopeBroker, Severities: severities(warning), Meaning: "The cluster metadata assigns replicas to a broker, but they are not in that broker's log directories among the inputs.",
 		How: "A disk was replaced, formatted, emptied, not mounted, or left out of the copy. kafsck ignores replicas that are being added, and those that a hot copy may have missed.",
 		Kafka: "Creates empty replicas at the next start and fetches them from their leaders. If a log directory fails to load, they stay offline. " +

@@ -19,6 +19,8 @@ type Quorum struct {
 	Removed []int32
 	// Restored are the dead voters that have the metadata on a new disk, but no partitions.
 	Restored []int32
+	// Replaced has the voters whose metadata are on another disk, each with the directory.id by which the quorum still knows it.
+	Replaced map[int32]string `cbor:",omitempty"`
 	// Outage is nil unless the quorum needs a repair before any node starts.
 	Outage *QuorumOutage
 }
@@ -32,6 +34,8 @@ type QuorumOutage struct {
 	// Dead are the dead voters that have no new disk among the inputs. NeedsDisks is set if the plan cannot do without them.
 	Dead       []int32
 	NeedsDisks bool
+	// Replaced are the voters that lack nothing but their old directory.id.
+	Replaced []int32 `cbor:",omitempty"`
 	// Emptied are the voters that have lost their partitions with their metadata, and were not stated dead. MaybeEmptied
 	// are those whose partitions may be on a disk that was not given.
 	Emptied, MaybeEmptied []int32

@@ -67,8 +67,9 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 			case f.Code == finding.MetadataLogDiverges && lost != nil && !fatal:
 				f.Next = "Do not remove this copy of the metadata: the voters have lost theirs, so it cannot be fetched again. " +
 					"Stop all nodes, and save every __cluster_metadata-0. kafsck repair plan shows whether the voters can be restored."
-			case f.Code == finding.VoterDirectoryMismatch && !fatal && unknownVoterDirectory(cl, b).certain:
-				f.Next = fmt.Sprintf("Voters cannot be added or removed while the quorum has no leader. If this is the voter's own metadata directory, set directory.id=%s in its meta.properties.", voterDirectory(cl.Metadata, b.ID))
+			case f.Code == finding.VoterDirectoryMismatch && !fatal && unknownVoterDirectory(inc, cl, b).certain:
+				f.Next = fmt.Sprintf("Voters cannot be added or removed while the quorum has no leader. If this is the voter's own metadata directory, set directory.id=%s in its meta.properties.%s",
+					voterDirectory(cl.Metadata, b.ID), words.When(cl.Quorum.Outage != nil, " Otherwise the verdict on all nodes leads to the plan for the quorum."))
 			case isOnlyVoter && check.Has(f.Code, check.MetadataFile) && f.Severity >= finding.Damage:
 				f.Next = "This is the only voter, so it cannot fetch the metadata again. Never remove its __cluster_metadata-0, and save a copy before any start. " +
 					"You can move a damaged snapshot away if an older one is intact and the log continues from there. " + lastCopies(cl, nil, b)
@@ -115,14 +116,22 @@ func lostQuorum(cl *model.Cluster) *finding.Finding {
 	if outage == nil {
 		return nil
 	}
-	summary := describeMove(cl)
-	if n := len(outage.Dead); n > 0 && summary == "" {
-		summary = fmt.Sprintf("the metadata quorum has no majority without the dead %s %s", words.Plural(n, "voter", "voters"), words.List(words.Each(outage.Dead)))
+	var without words.Phrases
+	if len(outage.Dead) > 0 {
+		without.Add("the dead " + voterList(outage.Dead))
 	}
+	if n := len(outage.Replaced); n > 0 {
+		without.Add(voterList(outage.Replaced) + ", which " + words.Plural(n, "has", "have") + " a new directory.id and cannot vote")
+	}
+	summary := cmp.Or(describeMove(cl), words.Prefixed("the metadata quorum has no majority without ", words.List(without)))
 	if summary == "" {
 		return nil
 	}
 	return &finding.Finding{Code: finding.QuorumLost, Severity: finding.Damage, Count: 1, At: check.Subject{}.At(""), Summary: summary, Next: check.Next(finding.QuorumLost)}
+}
+
+func voterList(ids []int32) string {
+	return words.Plural(len(ids), "voter ", "voters ") + words.List(words.Each(ids))
 }
 
 func reportsMetadataLoss(f *finding.Finding) bool {

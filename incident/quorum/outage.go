@@ -23,6 +23,7 @@ func Assess(inc *model.Inputs, cl *model.Cluster) {
 	q := &cl.Quorum
 	if q.Dynamic {
 		q.Addressed = rebuildFlags(cl)
+		q.Replaced = replacedVoters(cl)
 	}
 	q.Removed = lists.Filter(cl.Dead, func(id int32) bool { return cl.WasVoter(id) && !slices.Contains(voters, id) })
 	q.Restored = lists.Filter(voters, func(id int32) bool {
@@ -44,7 +45,8 @@ func decisiveVoters(inc *model.Inputs, cl *model.Cluster) []int32 {
 	unseen := unseenNodes(cl)
 	lacksBrokers := cl.Metadata == nil || slices.ContainsFunc(unseen, cl.IsBroker)
 	voters := len(cl.Quorum.Voters)
-	if wasServing(inc) || lacksBrokers || voters-len(unseen)-len(deadVoters(cl)) > voters/2 {
+	able := voters - len(unseen) - len(deadVoters(cl)) - len(cl.Quorum.Replaced)
+	if wasServing(inc) || lacksBrokers || able > voters/2 {
 		return nil
 	}
 	return unseen
@@ -73,6 +75,9 @@ func unseenNodes(cl *model.Cluster) []int32 {
 func findOutage(inc *model.Inputs, cl *model.Cluster) *model.QuorumOutage {
 	lost := Lost(inc, cl)
 	o := &model.QuorumOutage{Dead: deadVoters(cl)}
+	if lost != nil {
+		o.Replaced = lost.replaced
+	}
 	needsOtherNodes := lost != nil && (len(cl.Brokers) > 1 || len(o.Dead) > 0)
 	hasMoved := describeMove(cl) != "" && !wasServing(inc) // a working quorum does not run with those files
 	if len(cl.MetadataCopies) == 0 || !needsOtherNodes && !hasMoved {
@@ -170,7 +175,7 @@ func hadOneDisk(m *kraft.Log, id int32) bool {
 }
 
 // chooseVoters returns the voters that a plan should name, or nil if they stay as they are. A dynamic quorum shrinks to
-// its survivors, because it can grow again while it runs.
+// its survivors, because it can grow again while it runs. It gets to know each by its present directory.
 func chooseVoters(cl *model.Cluster, o *model.QuorumOutage) []int32 {
 	q := &cl.Quorum
 	left := lists.Without(q.Voters, func(id int32) bool { return slices.Contains(o.Dead, id) })
@@ -179,7 +184,7 @@ func chooseVoters(cl *model.Cluster, o *model.QuorumOutage) []int32 {
 		return nil
 	}
 	addresses := addressesOf(cl)
-	if len(o.Dead) == 0 && !slices.ContainsFunc(left, func(id int32) bool { return addresses[id].hasMoved() }) {
+	if len(o.Dead)+len(o.Replaced) == 0 && !slices.ContainsFunc(left, func(id int32) bool { return addresses[id].hasMoved() }) {
 		return nil
 	}
 	for _, id := range left {

@@ -134,16 +134,18 @@ func anyCopiedRunning(inc *model.Inputs, cl *model.Cluster) bool {
 	return slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return inc.CopiedRunning(cl.BrokerRefs[b]) })
 }
 
-// Loss describes a quorum in which no majority of voters has kept its metadata.
+// Loss describes a quorum in which no majority could vote even once started.
 type Loss struct {
 	voters []int32
-	Nodes  map[*logdir.Broker]metadataState // the voters that lost theirs
+	Nodes  map[*logdir.Broker]metadataState // the voters that lost their metadata
+	// replaced are the other voters that have a new directory.id.
+	replaced []int32
 	// ForgetsFrom is the metadata offset from which no voter knows anything; -1 if one may.
 	ForgetsFrom int64
 }
 
-// Lost returns nil while a majority may be intact. A voter that is not among the inputs
-// counts as intact, unless it is dead.
+// Lost returns nil while a majority may be able to vote. It counts together the voters that are dead, empty or damaged, or have
+// another history or directory.id. One that is only stopped, or is not among the inputs, counts as intact.
 func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
 	q := &Loss{voters: model.VoterIDs(cl), Nodes: map[*logdir.Broker]metadataState{}}
 	ids, certain := map[int32]bool{}, true
@@ -156,7 +158,8 @@ func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
 			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && (s.dir != nil || s.allGiven) && s.unusable.why == ""
 		}
 	}
-	gone := len(ids) + len(deadVoters(cl))
+	q.replaced = lists.Without(lists.SortedKeys(replacedVoters(cl)), func(id int32) bool { return ids[id] })
+	gone := len(ids) + len(q.replaced) + len(deadVoters(cl))
 	isHalfRepaired := len(ids) > 0 && awaitsFirstElection(cl)
 	hasMajority := len(q.voters)-gone > len(q.voters)/2 && !isHalfRepaired
 	if gone == 0 || hasMajority || neverStarted(cl) {

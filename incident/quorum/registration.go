@@ -8,7 +8,6 @@ import (
 	"kafsck/incident/check"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
-	"kafsck/internal/wire"
 	"kafsck/logdir"
 )
 
@@ -21,7 +20,7 @@ func identityObstacles(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) [
 	if cl.Metadata == nil || !b.IDKnown || !wholeMeta(b.Dirs[0]) {
 		return nil
 	}
-	return []obstacle{wrongCluster(inc, cl, b), foreignDisk(cl, b), relabelledDisk(inc, cl, b), unknownVoterDirectory(cl, b), unknownNode(cl, b)}
+	return []obstacle{wrongCluster(inc, cl, b), foreignDisk(cl, b), relabelledDisk(inc, cl, b), unknownVoterDirectory(inc, cl, b), unknownNode(cl, b)}
 }
 
 func wrongCluster(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstacle {
@@ -118,36 +117,20 @@ func relabelledDisk(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obst
 	return obstacle{}
 }
 
-// unknownVoterDirectory: a dynamic quorum treats a voter with another directory.id as an observer.
-func unknownVoterDirectory(cl *model.Cluster, b *logdir.Broker) (o obstacle) {
+// unknownVoterDirectory finds a voter that is only an observer, in a quorum that has no majority without it.
+func unknownVoterDirectory(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) (o obstacle) {
 	var observers []*logdir.Broker
-	for _, c := range cl.MetadataCopies {
+	for _, c := range observerCopies(cl) {
 		d := c.Dir.LogDir
-		id := voterDirectory(cl.Metadata, c.Broker.ID)
-		if id.IsZero() || !wholeMeta(d) || id.String() == d.Meta.DirectoryID {
-			continue
-		}
-		if voterDirectory(c.Log, c.Broker.ID).String() == d.Meta.DirectoryID {
-			continue // it was formatted again, and goes by the voters in its own metadata
-		}
 		if observers = append(observers, d.Broker); d.Broker == b {
-			o = obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("the quorum knows this voter by directory.id=%s, and cannot elect a leader without this voter", id), certain: true}
+			o = obstacle{file: d.MetaFile.Path, certain: true,
+				why: fmt.Sprintf("the quorum knows this voter by directory.id=%s, and cannot elect a leader without this voter", voterDirectory(cl.Metadata, b.ID))}
 		}
 	}
-	if keepsMajority(model.VoterIDs(cl), observers) {
+	if !o.certain || (keepsMajority(model.VoterIDs(cl), observers) && Lost(inc, cl) == nil) {
 		return obstacle{}
 	}
 	return o
-}
-
-// voterDirectory returns the directory.id by which a dynamic quorum knows a voter, or zero.
-func voterDirectory(m *kraft.Log, id int32) wire.UUID {
-	for _, v := range m.Voters {
-		if v.ID == id && m.KRaftVersion >= 1 {
-			return v.DirectoryID
-		}
-	}
-	return wire.UUID{}
 }
 
 // unknownNode finds a node of a static quorum that has a metadata log but no role in it, while a

@@ -161,6 +161,8 @@ func (r *runbook) adviseOnRest() {
 	rest := lists.Filter(r.restart.Unrepaired, func(f finding.Finding) bool {
 		isOfEarlierStart := f.Code == finding.TruncatedAtStart || f.Code == finding.PrestartFileStays
 		isCovered := isOfEarlierStart || f.Code == finding.MetadataStale // the conditions ask the cluster instead
+		awaitsStart := f.Code == finding.VoterDirectoryMismatch && r.isStopped(&f)
+		isCovered = isCovered || awaitsStart
 		return needs.Of(&f) == needs.None && !isCovered && !check.Has(f.Code, check.Undecoded)
 	})
 	first := len(r.list)

@@ -116,14 +116,3 @@ func (r *runbook) startOnDisks(brokers []model.BrokerRef, goal *task.AwaitStart,
 	share(r.list[first:], goal)
 	r.replaceVoters(disks)
 }
-
-// replaceVoters adds the steps after the start of the dynamic voters that have lost their metadata log.
-func (r *runbook) replaceVoters(disks []model.EmptyDisk) {
-	for _, d := range disks {
-		if node := verdict.BrokerRefs(d.Broker); d.VoterDirectory != "" {
-			r.add(steps.Manual, "replace the voter", nil, "Remove the voter that %s was on its old disk.", r.nodes(node)).
-				Command = visible.Command(kafkacmd.RemoveController(d.Broker, d.VoterDirectory)...)
-			r.addVoter(node)
-		}
-	}
-}

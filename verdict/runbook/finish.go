@@ -35,7 +35,7 @@ func (r *runbook) byHand(f *finding.Finding) {
 		return
 	}
 	advice := cmp.Or(f.ByHand, f.Next)
-	if advice == "" {
+	if advice == "" || r.readmitVoter(f) {
 		return
 	}
 	place := narrate.Place(f.At.Partition, f.At.Broker, r.Metadata.Controllers)
@@ -109,6 +109,9 @@ func (r *runbook) isStopped(f *finding.Finding) bool {
 func (r *runbook) correctBeforeStart() {
 	f := r.onlyCorrection()
 	if f == nil || !r.isStopped(f) || r.isCorrectedByStart(f) {
+		return
+	}
+	if f.Code == finding.VoterDirectoryMismatch { // only a node that runs can become a voter
 		return
 	}
 	first := len(r.list)

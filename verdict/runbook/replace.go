@@ -79,12 +79,6 @@ func (r *runbook) replaceDead() {
 	}
 }
 
-func (r *runbook) addVoter(node []model.BrokerRef) {
-	s := r.add(steps.Manual, "add the voters", node, "On %s, make it a voter again. Its server.properties must also have any client settings that the brokers require.", r.nodes(node))
-	s.Command = visible.Command(kafkacmd.AddController()...)
-	s.OnBroker = true
-}
-
 // addFormat adds the step that prepares a new disk for a dead node.
 func (r *runbook) addFormat(b model.BrokerRef) *steps.Step {
 	x := r.restart

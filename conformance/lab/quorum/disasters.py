@@ -4,7 +4,7 @@ import shutil
 from collections.abc import Callable
 from pathlib import Path
 
-from .cluster import VOTERS, QuorumCluster
+from .cluster import NODES, VOTERS, QuorumCluster
 
 
 def lose_disks(lab: QuorumCluster, *nodes: int) -> str:
@@ -57,14 +57,28 @@ def strays(lab: QuorumCluster) -> str:
     return ""
 
 
+def observer(lab: QuorumCluster) -> str:
+    """One voter gets a new disk and catches up, but nobody makes it a voter again. Then another one loses its disk."""
+    lab.start_all(NODES)
+    lab.wait_for_leaders(in_sync=True)
+    lab.stop(1)
+    lose_disks(lab, 1)
+    lab.format_node(1, "--no-initial-controllers")
+    lab.start_all([1])
+    lab.wait_for_leaders(in_sync=True)
+    lab.kill(3)
+    lab.kill_all()
+    return lose_disks(lab, 3)
+
+
 def applies(disaster: str, lab: QuorumCluster) -> bool:
-    """A static quorum has its addresses only in the configuration, and a separate controller has no partitions."""
+    """A static quorum stores neither addresses nor directories, and a separate controller has no partitions."""
     dynamic = bool(lab.s["dynamic"])
-    return {"addresses": dynamic, "strays": dynamic and len(lab.brokers) > 1}.get(disaster, True)
+    return {"addresses": dynamic, "observer": dynamic, "strays": dynamic and len(lab.brokers) > 1}.get(disaster, True)
 
 
 def last_epoch(lab: QuorumCluster, n: int) -> int:
     return int(Path(lab.node_dir(n), "__cluster_metadata-0", "leader-epoch-checkpoint").read_text().split()[-2])
 
 
-DISASTERS: dict[str, Callable[[QuorumCluster], str]] = {f.__name__: f for f in (majority, metadata, addresses, replaced, strays)}
+DISASTERS: dict[str, Callable[[QuorumCluster], str]] = {f.__name__: f for f in (majority, metadata, addresses, replaced, strays, observer)}
