@@ -18,7 +18,7 @@ import (
 )
 
 // restoredCodes are the findings that a restore repairs.
-var restoredCodes = []finding.Code{finding.MetadataLogDamaged, finding.MetadataSnapshotMissing, finding.MetadataSnapshotUnusable, finding.MetadataSnapshotConflict, finding.VoterDirectoryMismatch}
+var restoredCodes = []finding.Code{finding.MetadataLogDamaged, finding.MetadataSnapshotMissing, finding.MetadataSnapshotUnusable, finding.MetadataSnapshotConflict, finding.VoterDirectoryMismatch, finding.QuorumState}
 
 // restoreMetadata rebuilds the metadata directories of voters whose quorum has no intact majority, beside other repairs.
 func (b *builder) restoreMetadata() {

@@ -54,6 +54,8 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 			case f.Code == finding.QuorumState && f.Severity >= finding.Damage && isOnlyVoter:
 				f.Unrepairable = false
 				f.Next = "This node is the only voter, so it does not need to remember its vote. kafsck repair plan writes a new file."
+			case f.Code == finding.QuorumState && f.Severity >= finding.Damage && fatal:
+				f.Next = "Do not remove this file, because the other voters are no majority. The verdict on all nodes leads to the plan for the quorum."
 			case fatal && (reportsMetadataLoss(f) || s.unusable.why != "" && check.Has(f.Code, check.MetadataSnapshot)):
 				lost.explain(cl, b, f)
 				if slices.ContainsFunc(Restores(inc), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {

@@ -28,6 +28,8 @@ type metadataState struct {
 	cut bool
 	// allGiven is set if the inputs include all of the node's directories, and none of them has a metadata log.
 	allGiven bool
+	// lostVote is set if its quorum-state cannot be read. Only Lost sets it, and only beside other voters.
+	lostVote bool
 	// other is the node's copy if that belongs to another history, or nil.
 	other *model.MetadataDir
 }
@@ -38,6 +40,17 @@ func (s metadataState) lost() bool {
 }
 
 func (s metadataState) lacksEnd() bool { return s.end < s.reached || s.noSegments || s.cut }
+
+// noteLostVote marks an otherwise intact voter that does not start with its quorum-state, and may vote twice without it.
+func (s *metadataState) noteLostVote() {
+	if s.lost() || s.unusable.why != "" {
+		return
+	}
+	if q := s.dir.QuorumState; q != nil && q.Malformed != nil {
+		s.lostVote = true
+		s.unusable = obstacle{file: s.dir.QuorumStateFile.Path, why: "quorum-state is malformed", certain: true}
+	}
+}
 
 // metadataAfterStart models the recovery of a node's metadata log. ok is false if the inputs are
 // too incomplete to say.
@@ -153,7 +166,11 @@ func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
 		if !b.IDKnown || !slices.Contains(q.voters, b.ID) || beginsMigration(cl, b) {
 			continue
 		}
-		if s, ok := metadataAfterStart(inc, cl, b); ok && (s.lost() || s.unusable.why != "") {
+		s, ok := metadataAfterStart(inc, cl, b)
+		if len(q.voters) > 1 { // an only voter needs no record of its vote
+			s.noteLostVote()
+		}
+		if ok && (s.lost() || s.unusable.why != "") {
 			q.Nodes[b], ids[b.ID] = s, true
 			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && (s.dir != nil || s.allGiven) && s.unusable.why == ""
 		}
@@ -225,6 +242,8 @@ func (q *Loss) Describe(b *logdir.Broker) string {
 		what = fmt.Sprintf("its metadata log has no segments, so it lacks everything from offset %d on", s.end)
 	case s.cut:
 		what = fmt.Sprintf("it lacks everything from metadata offset %d on", s.end)
+	case s.lostVote:
+		what = "it has lost the record of its vote"
 	case s.unusable.why != "":
 		what = "it cannot start from its metadata"
 	}

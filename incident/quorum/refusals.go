@@ -17,7 +17,11 @@ func (r *Restore) check(inc *model.Inputs, cl *model.Cluster, lost *Loss, change
 		return
 	}
 	takesOtherCopy := func(x MetadataRestore) bool { return x.Source == nil || x.Source != x.Target.Metadata }
-	needsAllNodes := changesVoters || len(deadVoters(cl)) > 0 || slices.ContainsFunc(r.Nodes, takesOtherCopy)
+	dependsOnOthers := func(x MetadataRestore) bool {
+		s, _ := lost.of(x.Target.Broker)
+		return takesOtherCopy(x) || s.lostVote // the new epoch has to be above that of every other node
+	}
+	needsAllNodes := changesVoters || len(deadVoters(cl)) > 0 || slices.ContainsFunc(r.Nodes, dependsOnOthers)
 	if needsAllNodes {
 		r.Unseen = unseenNodes(cl)
 	}
