@@ -95,6 +95,9 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if opt.Findings == nil {
 		opt.Findings = inc.Findings()
 	}
+	if len(b.Controllers) == 0 {
+		b.Controllers = b.defaultVoters()
+	}
 	if b.plansQuorum() {
 		return b.planQuorum(opt.Findings)
 	}

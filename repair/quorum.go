@@ -32,10 +32,31 @@ func (b *builder) quorumNeedsMore() bool {
 // plansQuorum reports whether the plan restores a quorum and does nothing else. What the partitions need depends on the
 // restored metadata, and the records in danger have not been kept yet.
 func (b *builder) plansQuorum() bool {
-	isOtherAction := func(name string) bool { return name != string(plan.RestoreMetadata) }
-	asksForOthers := len(b.Truncate)+len(b.Rescan)+len(b.Skip) > 0 || slices.ContainsFunc(b.Only, isOtherAction)
 	isRestorable := b.outage() != nil && b.outage().Refusal == "" && !b.quorumNeedsMore()
-	return len(b.Controllers) > 0 || isRestorable && !asksForOthers
+	return len(b.Controllers) > 0 || isRestorable && !b.asksForOthers()
+}
+
+func (b *builder) asksForOthers() bool {
+	isOtherAction := func(name string) bool { return name != string(plan.RestoreMetadata) }
+	return len(b.Truncate)+len(b.Rescan)+len(b.Skip) > 0 || slices.ContainsFunc(b.Only, isOtherAction)
+}
+
+// defaultVoters returns the surviving voters at their stored addresses, if the quorum has to learn a new directory.id, and otherwise
+// nil. The old id cannot come back instead, because the broker's replicas are assigned to the new one.
+func (b *builder) defaultVoters() (voters []plan.Controller) {
+	o := b.outage()
+	if o == nil || len(o.Replaced) == 0 {
+		return nil
+	}
+	if o.Refusal != "" || b.asksForOthers() {
+		return nil
+	}
+	for _, id := range b.inc.Clusters[0].Quorum.Voters {
+		if !slices.Contains(o.Dead, id) {
+			voters = append(voters, plan.Controller{ID: id})
+		}
+	}
+	return voters
 }
 
 func (b *builder) changesVoters() bool { return b.Plan.Quorum != nil && b.Plan.Quorum.Voters() != nil }
