@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/verdict/closing"
 )
@@ -40,6 +41,8 @@ type Metadata struct {
 	Controllers []model.BrokerRef
 	// AbsentControllers are such nodes whose metadata log is not among the inputs.
 	AbsentControllers []model.BrokerRef
+	// Vacated are the dead brokers that have no new disk, and to which no replica is assigned any more.
+	Vacated []int32 `cbor:",omitempty"`
 	// OneDisk is that of the only cluster.
 	OneDisk OneDisk
 	// Quorum is that of the only cluster.
@@ -92,6 +95,7 @@ func MetadataOf(clusters []*model.Cluster) (m Metadata) {
 		m.Quorum = clusters[0].Quorum
 		m.EmptyDisks = clusters[0].EmptyDisks
 		m.AbsentControllers = absentControllers(clusters[0])
+		m.Vacated = vacatedBrokers(clusters[0])
 	}
 	m.Journal = len(clusters) == 1 && clusters[0].IsGraylogJournal()
 	if len(clusters) == 1 && len(clusters[0].Brokers) == 1 {
@@ -112,6 +116,10 @@ func absentControllers(cl *model.Cluster) []model.BrokerRef {
 		isGiven := node != nil && (node.HasMetadataLog() || node.HasPartitions())
 		return cl.State == nil || cl.IsBroker(id) || isGiven
 	})...)
+}
+
+func vacatedBrokers(cl *model.Cluster) []int32 {
+	return lists.Filter(cl.Dead, func(id int32) bool { return cl.IsBroker(id) && cl.Broker(id) == nil && !cl.IsAssigned(id) })
 }
 
 // Lack returns the first half of a sentence that explains why the current leaders are unknown.

@@ -75,7 +75,7 @@ var verdictGroups = []group{
 		{"recovery-point", "A recovery point shows that the records were flushed, but not that they were replicated."},
 		{"epoch-start", "An entry of leader-epoch-checkpoint shows that the log once reached this offset."},
 		{"segment-file", "A producer snapshot or an index shows that the log once had these offsets."},
-		{"lost-disks", "Every replica lost its disk before any had caught up again. That does not show whether the partition had records."},
+		{"lost-disks", "The replicas that had all records lost their disks before another one had caught up. That does not show whether the partition had records."},
 		{"group-commit", "A consumer group had read the records, and consumers can read only committed records."},
 		{"transaction", "The records belong to a transaction that its coordinator completed with a commit."},
 		{"tiered", "The remote tier has the records, and only committed records are copied there."},
@@ -84,7 +84,7 @@ var verdictGroups = []group{
 		{"damaged-batch", "A replica has batches at these offsets, but they are damaged and cannot be exported."},
 	}},
 	{"cause of a loss", "model.Cause", []entry{
-		{"lost-disks", "Every replica lost its disk before any had caught up again."},
+		{"lost-disks", "The replicas that had all records lost their disks before another one had caught up."},
 		{"unknown", "The inputs do not show why the records are missing."},
 	}},
 	{"what settled a crash of all in-sync replicas", "model.Settled", []entry{

@@ -260,7 +260,7 @@ func (p *PartitionHistory) joinLostDisks(x *model.Partition) {
 			continue
 		}
 		u.Losses = losses
-		u.Why = "every replica had lost its disk"
+		u.Why = "the replicas with the newest records had lost their disks"
 		u.Lost = LostMaybe
 		if u.hasLoss(commitment.Yes) {
 			u.Lost = LostYes

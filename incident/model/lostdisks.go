@@ -14,7 +14,7 @@ import (
 	"kafsck/logdir"
 )
 
-// DiskLoss says that every replica of a partition lost its disk before any had caught up again.
+// DiskLoss says that every complete replica of a partition lost its disk before another one had caught up.
 type DiskLoss struct {
 	// Last is the last state in which a replica with an old disk led.
 	Last *kraft.Change

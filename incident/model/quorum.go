@@ -3,6 +3,7 @@ package model
 import (
 	"slices"
 
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 )
 
@@ -61,6 +62,21 @@ func (cl *Cluster) WasVoter(id int32) bool {
 
 // IsBroker reports whether the cluster's state has ever had a broker with that id.
 func (cl *Cluster) IsBroker(id int32) bool { return cl.State != nil && cl.State.Brokers[id] != nil }
+
+// IsAssigned reports whether the cluster's state gives a broker a replica of a topic that exists.
+func (cl *Cluster) IsAssigned(id int32) bool {
+	if cl.State == nil {
+		return false
+	}
+	for key, p := range cl.State.Partitions {
+		topic, last := cl.State.Topics[key.Topic], lists.Last(p.Changes)
+		exists := topic != nil && topic.RemovedAt < 0
+		if exists && last.Members != nil && slices.Contains(last.Replicas, id) {
+			return true
+		}
+	}
+	return false
+}
 
 // MayBeNewVoterDisk reports whether the directories of a node may be the replacement for those of a dead voter. They then
 // have no replica of any of the cluster's topics.

@@ -116,7 +116,7 @@ func noteNode(cl *model.Cluster, o *model.QuorumOutage, lost *Loss, b *logdir.Br
 		o.WithoutLog = append(o.WithoutLog, b.ID)
 	}
 	switch {
-	case !cl.MayBeNewVoterDisk(b.ID) || !hasReplicas(cl, b.ID):
+	case !cl.MayBeNewVoterDisk(b.ID) || !cl.IsAssigned(b.ID):
 	case allDirsGiven(cl, b) || hadOneDisk(cl.Metadata, b.ID) && s.end == 0:
 		o.Emptied = append(o.Emptied, b.ID)
 	default:
@@ -155,18 +155,6 @@ func isAssigned(m *kraft.Log, p *logdir.Partition, id int32) bool {
 	}
 	last := lists.Last(m.Partitions[partitionID(p)].Changes)
 	return m.Topics[p.TopicID].RemovedAt < 0 && last.Members != nil && slices.Contains(last.Replicas, id)
-}
-
-func hasReplicas(cl *model.Cluster, id int32) bool {
-	if cl.Metadata == nil {
-		return false
-	}
-	for _, p := range cl.Metadata.Partitions {
-		if last := lists.Last(p.Changes); last.Members != nil && slices.Contains(last.Replicas, id) {
-			return true
-		}
-	}
-	return false
 }
 
 // hadOneDisk reports whether all partitions of a voter were in the directory of its metadata log.

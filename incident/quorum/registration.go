@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/format/kraft"
 	"kafsck/incident/check"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"

@@ -82,7 +82,7 @@ type Elections struct {
 	Same                       int            // the elections in None that re-elected the last leader
 	sameUnknown                int            // those in Unknown that did
 	records, unproven          verdict.Totals // what the elections in Yes and in Maybe lost
-	onNewDisks                 int            // the elections before which every replica had lost its disk
+	onNewDisks                 int            // the elections before which every complete replica had lost its disk
 	RecoveringAlone            int            // partitions that are RECOVERING but have only one replica
 	Single                     *history.PartitionHistory
 	Selected, RecoveringBefore int
@@ -200,7 +200,7 @@ func (n *Elections) Loss() string {
 }
 
 func (n *Elections) newDisks() string {
-	return words.When(n.onNewDisks > 0, "; in "+words.Partitions(n.onNewDisks)+", every replica had come back on a new disk")
+	return words.When(n.onNewDisks > 0, "; in "+words.Partitions(n.onNewDisks)+", the replicas with the newest records had lost their disks")
 }
 
 // Reach says which period the metadata of the histories covers.

@@ -22,6 +22,9 @@ func LossHeadline(name string, x *model.Partition, part verdict.Part) string {
 	}
 	switch {
 	case !slices.ContainsFunc(part.Losses, func(l model.Loss) bool { return l.To != nil || l.Cause != model.CauseLostDisks }):
+		if oldest := part.Losses[0].From; oldest != nil && *oldest > 0 && !x.IsDestroyed() {
+			return fmt.Sprintf("the records of %s from offset %d on: the replicas that had them lost their disks, and no input shows how many there were", name, *oldest)
+		}
 		return "the records of " + name + ": every replica lost its disk or its directory, and no input shows how many there were"
 	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l model.Loss) bool { return l.To != nil || l.Cause != model.CauseUnclean }):
 		return "records of " + name + " may have been lost in an unclean election. Their number is unknown: " + all.Where()

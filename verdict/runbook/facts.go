@@ -117,9 +117,12 @@ func (r *facts) quorumPlan() (last *plan.Plan) {
 	return last
 }
 
-// isRetired reports whether other controllers have taken the place of a dead one.
+// isRetired reports whether other brokers or controllers have taken the place of a dead one.
 func (r *facts) isRetired(b model.BrokerRef) bool {
 	q := &r.Metadata.Quorum
+	if b.In(r.Metadata.Vacated) && !b.In(q.Voters) {
+		return true
+	}
 	p := r.quorumPlan()
 	hasNewVoter := p != nil && slices.ContainsFunc(p.Roots, func(root plan.Root) bool { return root.New })
 	hasSuccessors := len(q.Voters) >= enoughVoters || hasNewVoter

@@ -2,6 +2,7 @@ package runbook
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"kafsck/format/serverprops"
 	"kafsck/incident/model"
 	"kafsck/internal/decision"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -70,6 +72,9 @@ func (r *runbook) replaceDead() {
 	if running := verdict.BrokerRefs(x.RestoredVoters...); len(running) > 0 {
 		before = "One node at a time, stop the controller of " + narrate.Brokers(running) + ", and set its server.properties back. "
 	}
+	if len(r.list) > first {
+		r.list[first].Instead = r.moveReplicasAway(dead)
+	}
 	start := r.addStart(dead, "%sStart %s last, and %s.%s", before, r.nodes(dead), inSync, after)
 	share(r.list[first:], start.Task) // a node that is up must not be formatted again
 	for _, b := range dead {
@@ -79,14 +84,41 @@ func (r *runbook) replaceDead() {
 	}
 }
 
+// moveReplicasAway returns the alternative to new disks for some dead brokers, or nil if no other broker can take their replicas.
+func (r *runbook) moveReplicasAway(dead []model.BrokerRef) []steps.Alternative {
+	x := r.restart
+	gone := lists.Without(dead, func(b model.BrokerRef) bool {
+		return b.In(r.Metadata.Vacated) || b.In(x.NewDisks) || slices.Contains(r.Metadata.AbsentControllers, b)
+	})
+	others := lists.Without(lists.Distinct(slices.Concat(ids(r.Case.Seen.Brokers), r.Case.Seen.Absent)), r.isDead)
+	if len(gone) == 0 || len(others) == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("Or, if %s to go for good, move %s replicas to the other brokers, and run this again on new copies once that has ended. "+
+		"The command ignores racks, and leaves a replica out if no other broker is left for it.",
+		narrate.Brokers(gone)+words.Plural(len(gone), " is", " are"), words.Plural(len(gone), "its", "their"))
+	if r.hasLostDisks() {
+		text += " A partition without a leader moves only after an unclean election."
+	}
+	if lists.ContainsAny(ids(gone), r.Metadata.Quorum.Voters) {
+		text += " The quorum still needs a voter in its place."
+	}
+	return []steps.Alternative{{Text: text, Command: kafkacmd.MoveReplicas(x.Release, ids(gone), others, r.Out("move.json"))}}
+}
+
+// hasLostDisks reports whether some records were only on disks that are gone.
+func (r *facts) hasLostDisks() bool {
+	return slices.ContainsFunc(r.Case.Events(), func(e verdict.Event) bool { return e.Cause == model.CauseLostDisks })
+}
+
 // addFormat adds the step that prepares a new disk for a dead node.
 func (r *runbook) addFormat(b model.BrokerRef) *steps.Step {
 	x := r.restart
 	q := &r.Metadata.Quorum
 	node := []model.BrokerRef{b}
 	s := r.add(steps.Format, "replace the dead disk", node, "Give %s empty log directories%s.", r.nodes(node), words.If(x.ZooKeeper, "", ", and format them there"))
-	if slices.ContainsFunc(r.Case.Events(), func(e verdict.Event) bool { return e.Cause == model.CauseLostDisks }) {
-		s.Text += " Keep its old disk: the partitions that have lost every replica begin again at offset 0."
+	if r.hasLostDisks() {
+		s.Text += " Keep its old disk: no other replica has some of its records, and Kafka uses their offsets again."
 	}
 	if !x.ZooKeeper {
 		isController := slices.Contains(slices.Concat(x.Voters, q.Voters, q.Removed), b.ID)

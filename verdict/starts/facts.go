@@ -28,7 +28,7 @@ type Facts struct {
 	LacksPartitions, HasUnreadPaths, IsDenied bool
 	// Dead are the nodes whose disks are gone for good.
 	Dead []int32
-	// Retired are those of them whose place other controllers have taken.
+	// Retired are those of them whose place other nodes have taken.
 	Retired []int32
 	// LacksDecisiveDisk is set if a broker that is not among the inputs may have the last copy of some records.
 	LacksDecisiveDisk bool
