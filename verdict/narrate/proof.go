@@ -20,7 +20,7 @@ var Causes = map[string]string{
 	model.CauseRecordLoss:    "the latest value of a key is missing from a compacted topic",
 	model.CauseDamage:        "the leader's log is damaged at these offsets",
 	model.CauseCrash:         "all in-sync replicas crashed before these records were flushed everywhere",
-	model.CauseLostDisks:     "every replica lost its disk or its directory, and a new directory begins empty",
+	model.CauseLostDisks:     "the replicas that had these records lost their disks or directories",
 	model.CauseUnknown:       "not known",
 }
 
