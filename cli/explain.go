@@ -133,9 +133,16 @@ func explainMessage(a *console.App, x check.FailedStart) error {
 	}
 	if !a.JSON {
 		var text narrate.Blocks
-		text.Text(0, "%s", words.If(x.Begun || x.Up, x.Summary(), x.Quote))
-		if x.Quote != "" {
-			explain.Advice(&text, x.Message)
+		// A line that was pasted alone does not show whether Kafka has tried again.
+		showsRun := !x.IsExcerpt || x.Begun
+		if showsRun {
+			explain.FailedPartitions(&text, narrate.NoLimit, x)
+		}
+		if !showsRun || !x.IsOnlyAboutPartitions() {
+			text.Text(0, "%s", words.If(x.Begun || x.Up, x.Summary(), x.Quote))
+			if x.Quote != "" {
+				explain.Advice(&text, x.Message)
+			}
 		}
 		return writeAdvice(a, text, next)
 	}

@@ -61,6 +61,10 @@ func explainLogs(a *console.App, r *request.Request, command string, logs []*ser
 	var explained []check.FailedStart
 	for _, x := range starts {
 		who := words.If(x.Broker == "", "", "broker "+x.Broker+": ")
+		for _, failed := range x.FailedPartitions {
+			a.Fail(exit.Findings)
+			failures = append(failures, failed.FindingWithoutFiles())
+		}
 		if loss := x.Loss; loss != nil {
 			notes = append(notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: who + loss.Summary()})
 			explained = append(explained, loss.Last)

@@ -45,6 +45,7 @@ var raisedElsewhere = map[finding.Code]string{
 	"disk-full":                      "cli.TestFullDiskInTheServerLog",
 	"records-not-decoded":            "cli.TestRecordsNotDecoded",
 	"retention-empties-log":          "cli.TestStartPredictsExpiry",
+	"partition-marked-failed":        "cli/testdata/script/failed-partitions.txtar",
 	"start-failed":                   "cli/testdata/script/failed_start.txtar",
 	"journal-read-offset":            "cli/testdata/script/field_errors.txtar",
 	"metadata-stale":                 "cli/testdata/script/pairs.txtar",

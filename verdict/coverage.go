@@ -134,7 +134,8 @@ func (s *Seen) add(p *model.Partition) {
 	}
 	s.Absent = sortedIDs(s.Absent, p.AbsentReplicas().NotGiven...)
 	s.WithoutMetadata = s.WithoutMetadata || lacksMetadata(p)
-	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
+	isBehind := slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
+	s.Lagging = s.Lagging || (isBehind && !model.HasCode(p.Findings, finding.PartitionMarkedFailed))
 }
 
 // WhyLacksOldest says whose oldest segments leave a doubt. It is "" if there are none.

@@ -279,6 +279,8 @@ func (r *Restart) addFindings(list []finding.Finding) {
 		}
 		switch {
 		case f.Listed, check.Has(f.Code, check.Irreversible):
+		case f.Code == finding.PartitionMarkedFailed:
+			r.FailedPartitions = append(r.FailedPartitions, *f)
 		case check.Planned(f) && !IsOptionalRepair(f):
 			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
 		case f.Code == finding.EpochFileMalformed, f.Code == finding.EpochFileLacksRemote:

@@ -62,6 +62,8 @@ type FileFaults struct {
 	Blocking []finding.Finding
 	// Failed are the starts that failed according to the server logs. They block nothing, since only a start ends them.
 	Failed []finding.Finding
+	// FailedPartitions are the findings about the replicas that Kafka has given up.
+	FailedPartitions []finding.Finding
 	// LacksKeys is set if a replica lacks the latest value of a key, which a start does not bring back.
 	LacksKeys bool
 	// OtherCluster has the logs that need an adoption.

@@ -29,7 +29,7 @@ const (
 
 const moreRows = "… and %s more (--full shows all)"
 
-// Text says what was truncated, and how the last starts ended. What holds for several nodes is said once.
+// Text says what was truncated, which partitions Kafka has given up, and how the last starts ended. What holds for several nodes is said once.
 func (x *ServerLogs) Text() (b narrate.Blocks) {
 	below := lists.Filter(x.Incidents.Truncations, func(t *check.LoggedTruncation) bool { return t.Offsets > 0 })
 	if len(below) > 0 {
@@ -38,7 +38,9 @@ func (x *ServerLogs) Text() (b narrate.Blocks) {
 	x.cuts(&b)
 	x.otherElections(&b, below)
 	x.afterRestart(&b)
-	x.starts(&b, len(b) > 0)
+	showsLoss := len(b) > 0
+	FailedPartitions(&b, x.limit(shownRows), x.Starts...)
+	x.starts(&b, showsLoss)
 	return b
 }
 
@@ -185,7 +187,7 @@ func (x *ServerLogs) starts(b *narrate.Blocks, showsLoss bool) {
 		says, do, text string
 	}
 	var groups lists.Groups[cause, check.FailedStart]
-	starts := slices.Clone(x.Starts)
+	starts := lists.Without(x.Starts, check.FailedStart.IsOnlyAboutPartitions)
 	lists.SortStableBy(starts, func(s check.FailedStart) int { return map[bool]int{true: 1}[s.Failure == nil] })
 	for _, s := range starts {
 		showsNoStart := !s.Begun && !s.Up && s.Source() == ""

@@ -1,6 +1,7 @@
 // Package serverlog reads the text logs of brokers (server.log, state-change.log,
 // controller.log, with the wordings of Kafka 0.10 to 4.x) for the lines that tell
-// what happened to a replica's log, and how the broker's last start ended.
+// what happened to a replica's log, how the broker's last start ended, and which
+// partitions it has given up since.
 //
 // A line is a claim of a broker, with the broker's clock; this package says what
 // the line says and judges nothing.

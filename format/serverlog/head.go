@@ -127,7 +127,7 @@ func (h *head) setMessage(s string) {
 var contexts = []string{
 	"UnifiedLog ", "Log ", "LogLoader ", "LocalLog ", "MergedLog ", "Partition ", "ReplicaFetcher ", "ReplicaFetcherThread-", "ReplicaAlterLogDirsThread",
 	"Broker id=", "Broker ", "Controller ", "QuorumController ", "KafkaServer ", "Kafka Server ", "BrokerServer ", "ControllerServer ", "SharedServer ", "KafkaRaftServer ",
-	"ReplicaManager ", "ReplicaFetcherManager ", "BrokerLifecycleManager ", "BrokerMetadataPublisher", "RaftManager ", "ProducerStateManager ", "LeaderEpochFileCache ", "LeaderEpochCache ",
+	"ReplicaManager ", "ReplicaFetcherManager ", "ReplicaAlterLogDirsManager ", "BrokerLifecycleManager ", "BrokerMetadataPublisher", "RaftManager ", "ProducerStateManager ", "LeaderEpochFileCache ", "LeaderEpochCache ",
 	"GroupCoordinator ", "TransactionCoordinator ", "Partition state machine", "PartitionStateMachine ", "OfflinePartitionLeaderSelector",
 }
 

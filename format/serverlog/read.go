@@ -65,6 +65,7 @@ type File struct {
 	// rises counts times after that of the line above; risesMs is the largest such step.
 	rises, risesMs int64
 	entries        entryReader
+	fetchers       fetchReader
 
 	// Clusters are the cluster ids that the lines name, Versions the releases.
 	Clusters, Versions []string
@@ -98,6 +99,7 @@ func readKeeping(ctx context.Context, name string, r io.Reader, opt Options, kee
 		opt.MaxEvents = DefaultMaxEvents
 	}
 	f := &File{Name: name, Told: opt.Broker, FirstMs: -1, LastMs: -1, Brokers: map[int32]int64{}, ids: map[string]string{}}
+	f.fetchers.byKey = map[fetchKey]*fetchLines{}
 	in, err := newLines(interruptible{ctx, r})
 	if err != nil {
 		f.Err = err
@@ -150,7 +152,9 @@ func readKeeping(ctx context.Context, name string, r io.Reader, opt Options, kee
 				f.date(&h, &last)
 			}
 			f.take(&h, &l, &opt)
+			f.fetchers.take(&h, &l, &opt)
 		}
+		f.fetchers.complete(f.entries.open)
 		if f.gathered() != before {
 			keep(l.bytes)
 		}

@@ -36,6 +36,8 @@ type Run struct {
 	// Remarks are the other messages that an excerpt may be about, the latest first. An entire log has none, because
 	// healthy brokers write warnings too.
 	Remarks []Entry
+	// IsExcerpt is set if the logs are one text with so few messages that somebody has chosen them.
+	IsExcerpt bool
 }
 
 // oneFailureMs is the time within which the messages of a running broker are taken to describe the same failure.
@@ -92,6 +94,7 @@ func LastRun(files ...*File) (run Run) {
 	}
 	if !run.Up && len(files) == 1 {
 		run.Remarks = files[0].remarks()
+		run.IsExcerpt = files[0].entries.isExcerpt()
 	}
 	run.Interrupted, run.Loading = interruptedStarts(entries)
 	if oneBroker {

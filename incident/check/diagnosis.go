@@ -103,7 +103,11 @@ func (x *FailedStart) explainWithoutFailure() {
 	if len(entries) == 0 {
 		entries = x.Remarks
 	}
-	for _, table := range [][]Message{causeMessages, generalMessages, runningMessages, effectMessages} {
+	tables := [][]Message{causeMessages, generalMessages, runningMessages, effectMessages}
+	if x.IsExcerpt {
+		tables = append(tables, fetcherMessages)
+	}
+	for _, table := range tables {
 		if x.blameFirst(table, entries) {
 			return
 		}

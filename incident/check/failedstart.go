@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -26,6 +27,8 @@ type FailedStart struct {
 	UnknownError string
 	// Loss is nil unless the logs show, at any time, that records may have been lost.
 	Loss *LoggedLoss
+	// FailedPartitions are those that the broker has given up since that start.
+	FailedPartitions []FailedPartition
 
 	entry *serverlog.Entry
 	// discarded says what a node that is up has put out of service, or is empty.
@@ -55,6 +58,7 @@ func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (li
 	for owner, own := range byBroker {
 		x := diagnose(owner[0], serverlog.LastRun(own...))
 		x.Loss = loggedLoss(own)
+		x.FailedPartitions = failedPartitions(owner[0], own)
 		if x.Up && x.Failure == nil {
 			x.noteDiscarded(own)
 		}
@@ -82,6 +86,10 @@ func LastStart(f *serverlog.File) FailedStart {
 	if x.Quote == "" && x.Loss != nil {
 		x.blame(x.Loss.Last.Message, x.Loss.Last.entry)
 	}
+	if x.Quote == "" && len(x.FailedPartitions) > 0 {
+		first := &x.FailedPartitions[0]
+		x.blame(first.Message, cmp.Or(first.Cause, &first.Marked))
+	}
 	return x
 }
 
@@ -90,7 +98,18 @@ func (x FailedStart) Source() string {
 	if x.entry == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s line %d", words.If(x.entry.File == "-", "standard input", x.entry.File), x.entry.Line)
+	return sourceOf(x.entry)
+}
+
+func sourceOf(e *serverlog.Entry) string {
+	return fmt.Sprintf("%s line %d", words.If(e.File == "-", "standard input", e.File), e.Line)
+}
+
+// IsOnlyAboutPartitions reports whether FailedPartitions say all that the logs show.
+func (x FailedStart) IsOnlyAboutPartitions() bool {
+	hasOtherError := x.Quote != "" && !slices.Contains(x.Message.Codes, finding.PartitionMarkedFailed)
+	hasBadStop := x.Failure != nil || x.CutShort
+	return len(x.FailedPartitions) > 0 && !hasOtherError && !hasBadStop
 }
 
 var absolutePath = lazy.Regexp(`(?:^|[\s\[('"=])(/[^\s\[\]()'",:;]*\w)`)

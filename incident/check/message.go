@@ -21,7 +21,7 @@ type Message struct {
 
 // Messages returns the table. A text belongs to the first row that matches it.
 func Messages() []Message {
-	return slices.Concat(causeMessages, generalMessages, runningMessages, effectMessages, routineMessages, []Message{gaveUp, corruptSomewhere})
+	return slices.Concat(causeMessages, generalMessages, runningMessages, effectMessages, fetcherMessages, routineMessages, []Message{gaveUp, corruptSomewhere})
 }
 
 // minPart is the length below which a part of a message could be a part of any.

@@ -91,6 +91,7 @@ const (
 	OldestSegmentRemoved                 Code = "oldest-segment-removed"
 	OutOfSpacePattern                    Code = "out-of-space-pattern"
 	PartialRename                        Code = "partial-rename"
+	PartitionMarkedFailed                Code = "partition-marked-failed"
 	PartitionMetadataMalformed           Code = "partition-metadata-malformed"
 	PartitionMetadataMissing             Code = "partition-metadata-missing"
 	ProducerBlocked                      Code = "producer-blocked"

@@ -135,6 +135,7 @@ func asRemarks(list []finding.Finding) []finding.Finding {
 
 // checkDirectories adds findings about the partition as a whole.
 func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition) {
+	stuckMoves := reportFailedPartitions(inc, p)
 	live := map[model.BrokerRef]*model.Copy{}
 	for _, c := range p.Copies {
 		if c.State == replica.Live && !c.Extra {
@@ -150,9 +151,10 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 				fmt.Sprintf("broker %s has two directories for %s and will not start with both", c.Broker.Name, p.Name), "")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
 			adviseOnDuplicates(p, live[c.Broker], c, inc.Options.FilesOnly)
+		case c.State == replica.Future && slices.Contains(stuckMoves, c.Broker.Name):
 		case c.State == replica.Future && live[c.Broker] != nil:
 			addFinding(p, finding.DuplicatePartitionDirs, finding.Note, c.Broker.Name, c.Dir,
-				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "No action is needed. The broker finishes the move and then swaps the directories.")
+				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "The broker swaps the directories once the copy has caught up. If the copy does not grow, add --server-log, which shows whether Kafka has given it up.")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
 		case (inc.Options.Files || inc.Options.Compare) && isUnserved(ctx, inc, p, c):
 			p.Unserved = append(p.Unserved, model.UnservedDir{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Broker: c.Broker.Name, Dir: c.Dir, Records: recordsOf(inc, p, c)})

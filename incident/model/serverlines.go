@@ -23,6 +23,8 @@ type ServerLines struct {
 	ByPartition  map[ClusterPartition][]LogLine
 	Others       map[*Cluster][]LogLine // lines that mention no partition
 	FailedStarts []check.FailedStart
+	// FailedPartitions are the replicas that their brokers have given up, by the logs alone.
+	FailedPartitions map[ClusterPartition][]check.FailedPartition
 }
 
 type ClusterPartition struct {

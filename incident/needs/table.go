@@ -180,6 +180,7 @@ var table = map[finding.Code]row{
 	finding.OutOfSpacePattern:         none,
 	finding.MetadataStale:             none,
 	finding.LeaderNotAmongInputs:      none,
+	finding.PartitionMarkedFailed:     none,
 	finding.StartFailed:               none,
 	finding.TruncatedAtStart:          none,
 	finding.PrestartFileStays:         none,

@@ -20,6 +20,7 @@ import (
 // these brokers is an error.
 func indexServerLogs(inc *model.Inputs) {
 	inc.Lines = model.ServerLines{ByPartition: map[model.ClusterPartition][]model.LogLine{}, Others: map[*model.Cluster][]model.LogLine{}}
+	inc.Lines.FailedPartitions = map[model.ClusterPartition][]check.FailedPartition{}
 	used := map[*model.Cluster][]*serverlog.File{}
 	lines := &inc.Lines
 	for _, f := range inc.Options.ServerLogs {

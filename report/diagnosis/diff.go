@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/diff"
+	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/visible"
@@ -163,6 +164,7 @@ func (t *Diff) classify(x *model.Partition) {
 	live := lists.Without(x.Copies, func(c *model.Copy) bool { return !c.IsCompared() || c.Err != nil || c.IsEarlier })
 	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u model.Undetermined) bool { return u.Collect != "" })
 	it := item{topic: x.Topic, partition: x.Name, totals: verdict.Total(x.Topic, x.Losses)}
+	failure, hasFailure := lists.Find(x.Findings, func(f finding.Finding) bool { return f.Code == finding.PartitionMarkedFailed })
 	switch {
 	case verdict.Diverges(x):
 		it.class, it.prose = verdict.Differs, differenceHeadline(x, name)
@@ -184,6 +186,10 @@ func (t *Diff) classify(x *model.Partition) {
 		it.short = name + ": " + whyUncompared(x)
 	case slices.ContainsFunc(x.Divergences, func(d model.Divergence) bool { return verdict.Matters(&d) }): // the replicas are uneven after a crash
 		it.class, it.label, it.prose = verdict.Warning, "UNEVEN", name+": "+logEnds(live)
+		t.items = append(t.items, it)
+		return
+	case hasFailure: // that lag is not normal
+		it.class, it.prose = verdict.Warning, "broker "+failure.At.Broker+": "+failure.Summary
 		t.items = append(t.items, it)
 		return
 	case len(x.Divergences) == 0 && len(live) < 2 && x.Changed != nil:

@@ -165,6 +165,7 @@ func (r *runbook) adviseOnRest() {
 		isCovered = isCovered || awaitsStart
 		return needs.Of(&f) == needs.None && !isCovered && !check.Has(f.Code, check.Undecoded)
 	})
+	r.retryFailedPartitions()
 	first := len(r.list)
 	switch {
 	case len(rest) == 1 && r.Verb != "check":

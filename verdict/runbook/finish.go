@@ -127,6 +127,7 @@ func (r *runbook) correctBeforeStart() {
 func (r *runbook) correctByHand() {
 	x := r.restart
 	f := r.onlyCorrection()
+	r.retryFailedPartitions()
 	switch {
 	case f != nil:
 		r.correctAfterStart(f)
