@@ -25,6 +25,7 @@ type Asked struct {
 	// Backups are those of kafsck repair on a running broker, with the moved logs that lie on other disks.
 	Backups  []logdir.OwnFile
 	Replicas []AskedReplica
+	Moves    []DiskMove
 	// SafetyCopies are set by Finish.
 	SafetyCopies []SafetyCopy
 }
@@ -123,6 +124,7 @@ func (a *Asked) add(p *model.Partition) {
 		}
 	}
 	a.Replicas = append(a.Replicas, x)
+	a.addMove(p)
 }
 
 func notOnDisk(s *restorecall.Survey, b *logdir.Broker) []string {
@@ -188,7 +190,7 @@ func (a *Asked) isIncomplete() bool {
 	isOpen := func(x AskedReplica) bool {
 		return !x.Outcome.IsCompared() || x.Outcome == model.AskedCatchingUp || x.Suspicion != nil
 	}
-	return lacksLogs || slices.ContainsFunc(a.Replicas, isOpen)
+	return lacksLogs || len(a.Moves) > 0 || slices.ContainsFunc(a.Replicas, isOpen)
 }
 
 // IsDone reports whether a broker is back: in sync everywhere, without a fault, and with no lost record in its kept ends.
@@ -197,7 +199,8 @@ func (c *Case) IsDone() bool {
 	isClear := c.Class() == OK && c.Status()&Incomplete == 0
 	hasOnlyOldDoubt := slices.Equal(c.Classes(), []Class{Undetermined}) && c.OnlyCrashed()
 	isBack := c.Asked.IsInSync() && !c.Asked.AwaitsRestore() && len(c.Asked.Suspected()) == 0
-	return !c.LossOnly && isBack && (isClear || hasOnlyOldDoubt)
+	hasSettled := isBack && len(c.Asked.Moves) == 0
+	return !c.LossOnly && hasSettled && (isClear || hasOnlyOldDoubt)
 }
 
 // checkpointMs is how long a broker that runs takes to write its high watermarks.

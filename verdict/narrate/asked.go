@@ -34,6 +34,8 @@ func askedHeadline(v *verdict.Case) (word, text string) {
 		return "INCOMPLETE", who + " runs, but the restore is not finished"
 	case len(a.Suspected()) > 0:
 		return verdict.Undetermined.Word(), "whether " + who + " has the same keys as the leader in " + fewReplicas(a.Suspected(), nameOf)
+	case len(a.Moves) > 0:
+		return "CATCHING UP", unfinishedMoves(a)
 	case len(a.Uncompared()) > 0:
 		return verdict.NotComparedWord, intact + ", but " + words.Comma(len(a.Uncompared())) + " of " + words.Partitions(len(a.Replicas)) + " could not be compared"
 	case a.IsLocked:

@@ -1,7 +1,6 @@
 package runbook
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -149,10 +148,7 @@ func (r *runbook) awaitSync() {
 	a := &r.Case.Asked
 	r.adviseOnRest()
 	switch {
-	case len(a.Stuck()) > 0:
-		x := a.Stuck()[0]
-		r.checkLeader(x, fmt.Sprintf("If %s stays at offset %d, its leader probably cannot read that batch, and another refetch would not help.", x.Name, *x.State.StuckAt)).
-			Instead = []steps.Alternative{{Text: "If it is only throttled or busy, wait, and run this again:", Command: r.goOn(""), Repeats: true}}
+	case r.findStall():
 	case len(a.With(model.AskedCatchingUp)) > 0:
 		r.list = append(r.list, Repeat("Wait, and run this again.", r.goOn("")))
 		lists.LastOrNil(r.list).Awaits = steps.CatchUp
