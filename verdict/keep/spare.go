@@ -104,7 +104,7 @@ func Abandoned(p *model.Partition) func(Piece) bool {
 		return c == p.Ruling.LeaderCopy || (p.Ruling.Leader == nil && c.Broker.In(p.Ruling.Eligible))
 	})
 	held := onceEach(p, afterStart)
-	isLedEmpty := len(p.EmptyLeaders()) > 0
+	isLedEmpty := mayBeEmptied(p)
 	return func(x Piece) bool {
 		if isLedEmpty {
 			return true
@@ -118,6 +118,20 @@ func Abandoned(p *model.Partition) func(Piece) bool {
 			return c != x.Copy && len(held(c).Lacks(x.From, x.To, x.Epoch)) > 0
 		})
 	}
+}
+
+// mayBeEmptied reports whether one start can give a partition a leader with an empty log, and so empty another replica. A disk
+// that is not formatted yet may only be unmounted. If it is new, its steps copy the logs onto it before a stopped broker starts.
+func mayBeEmptied(p *model.Partition) bool {
+	leaders := p.EmptyLeaders()
+	if len(leaders) == 0 {
+		return false
+	}
+	disk, isUnformatted := lists.Find(p.Cluster.EmptyDisks, func(d model.EmptyDisk) bool { return slices.Contains(leaders, d.Broker) && len(d.Paths) > 0 })
+	if isUnformatted {
+		return disk.IsNew && slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Activity().IsAssumedToServe() })
+	}
+	return true
 }
 
 // lastUncleanEpoch returns the highest leader epoch of an unclean election, or -1.
@@ -156,8 +170,8 @@ func TrustedLeader(p *model.Partition) *model.Copy {
 // prediction, and then only its log counts. The operator's word is not enough for that if the inputs contradict it.
 func survivorsOf(p *model.Partition) (list []Holding, leader *model.Copy) {
 	live := p.ReadableLive()
-	mayBeEmptied := p.Removal != "" || p.Metadata.Foreign || len(p.EmptyLeaders()) > 0
-	if len(live) == 0 || mayBeEmptied {
+	mayGoWhole := p.Removal != "" || p.Metadata.Foreign || mayBeEmptied(p)
+	if len(live) == 0 || mayGoWhole {
 		return []Holding{{}}, nil
 	}
 	last := p.Metadata.Last()
