@@ -215,6 +215,7 @@ func (r *Restart) WaitingFor(brokers []model.BrokerRef) (partitions int) {
 }
 
 func (r *Restart) addLoss(p *model.Partition, f *model.Facts, l *model.Loss) {
+	r.BeginsAgain = r.BeginsAgain || l.IsOfAllDisks()
 	if l.Uncopied && l.Counts() {
 		r.Uncopied = append(r.Uncopied, rangeOf(p, *l.From, *l.To, l.Epochs...))
 	}

@@ -31,6 +31,8 @@ type RecordsInDanger struct {
 	Exportable []model.RecordRange
 	// Uncopied are the lost records in earlier segments than those among the inputs.
 	Uncopied []model.RecordRange
+	// BeginsAgain is set if every replica of some partition has lost all of its records with its disk.
+	BeginsAgain bool
 	// Trusted are the leaders with records that need no keeping only because they run.
 	Trusted []model.BrokerRef
 }

@@ -22,8 +22,8 @@ func LossHeadline(name string, x *model.Partition, part verdict.Part) string {
 	}
 	switch {
 	case !slices.ContainsFunc(part.Losses, func(l model.Loss) bool { return l.To != nil || l.Cause != model.CauseLostDisks }):
-		if oldest := part.Losses[0].From; oldest != nil && *oldest > 0 && !x.IsDestroyed() {
-			return fmt.Sprintf("the records of %s from offset %d on: the replicas that had them lost their disks, and no input shows how many there were", name, *oldest)
+		if oldest := &part.Losses[0]; !oldest.IsOfAllDisks() && oldest.From != nil {
+			return fmt.Sprintf("the records of %s from offset %d on: the replicas that had them lost their disks, and no input shows how many there were", name, *oldest.From)
 		}
 		return "the records of " + name + ": every replica lost its disk or its directory, and no input shows how many there were"
 	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l model.Loss) bool { return l.To != nil || l.Cause != model.CauseUnclean }):

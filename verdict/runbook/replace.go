@@ -117,7 +117,9 @@ func (r *runbook) addFormat(b model.BrokerRef) *steps.Step {
 	q := &r.Metadata.Quorum
 	node := []model.BrokerRef{b}
 	s := r.add(steps.Format, "replace the dead disk", node, "Give %s empty log directories%s.", r.nodes(node), words.If(x.ZooKeeper, "", ", and format them there"))
-	if r.hasLostDisks() {
+	if x.BeginsAgain {
+		s.Text += " Keep its old disk: the partitions that have lost every replica begin again at offset 0."
+	} else if r.hasLostDisks() {
 		s.Text += " Keep its old disk: no other replica has some of its records, and Kafka uses their offsets again."
 	}
 	if !x.ZooKeeper {
