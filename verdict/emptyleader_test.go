@@ -19,7 +19,7 @@ func TestABrokerThatWouldLeadWithAnEmptyLog(t *testing.T) {
 	const disks = "\nreplica 1 e0:0..10 ; broker 2 ; topic u-0 ; segment 0"
 	scenario.Rules[answer]{
 		{"The metadata still name it as the leader", "create 1,2\nfence 1 ; leader 2 isr=2" + disks, answer{[]int32{2}, 10}},
-		{"It is the last eligible leader", "create 1,2 elr\nfence 1 ; leader 2 isr=2\nfence 2 ; leader none elr=2" + disks, answer{[]int32{2}, 10}},
+		{"It is the last eligible leader", "create 1,2 elr\nfence 1 ; leader 2 isr=2\nfence 2 ; leader none elr=2 last=2" + disks, answer{[]int32{2}, 10}},
 		{"Another replica leads", "create 1,2\nfence 2 ; change isr=1" + disks, answer{}},
 		{"Its disk is only not among the inputs", "create 1,2\nfence 1 ; leader 2 isr=2\nreplica 1 e0:0..10", answer{}},
 	}.Check(t, incident.Options{}, func(p *model.Partition) (a answer) {
