@@ -177,6 +177,9 @@ func unproved(epochs []int32) string {
 
 // causeOf says why the leader's log lacks the records, and names the election.
 func causeOf(l *model.Loss) string {
+	if l.IsOfAllDisks() {
+		return "every replica lost its disk or its directory, and a new directory begins empty"
+	}
 	e := l.Election
 	if e == nil {
 		return Causes[l.Cause]
