@@ -11,6 +11,7 @@ import (
 	"kafsck/incident/commitment"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -260,7 +261,7 @@ func (p *PartitionHistory) joinLostDisks(x *model.Partition) {
 			continue
 		}
 		u.Losses = losses
-		u.Why = "the replicas with the newest records had lost their disks"
+		u.Why = words.If(losses[0].IsOfAllDisks(), "every replica had lost its disk", "the replicas with the newest records had lost their disks")
 		u.Lost = LostMaybe
 		if u.hasLoss(commitment.Yes) {
 			u.Lost = LostYes

@@ -82,7 +82,7 @@ type Elections struct {
 	Same                       int            // the elections in None that re-elected the last leader
 	sameUnknown                int            // those in Unknown that did
 	records, unproven          verdict.Totals // what the elections in Yes and in Maybe lost
-	onNewDisks                 int            // the elections before which every complete replica had lost its disk
+	onNewDisks                 int            // the elections before which every replica had lost its disk
 	RecoveringAlone            int            // partitions that are RECOVERING but have only one replica
 	Single                     *history.PartitionHistory
 	Selected, RecoveringBefore int
@@ -113,7 +113,7 @@ func CountElections(histories []*history.History) (n Elections) {
 			n.Single = p
 			for _, u := range p.Unclean {
 				n.Elections++
-				if len(u.Losses) > 0 && u.Losses[0].Cause == model.CauseLostDisks {
+				if len(u.Losses) > 0 && u.Losses[0].IsOfAllDisks() {
 					n.onNewDisks++
 				}
 				switch u.Lost {
@@ -200,7 +200,7 @@ func (n *Elections) Loss() string {
 }
 
 func (n *Elections) newDisks() string {
-	return words.When(n.onNewDisks > 0, "; in "+words.Partitions(n.onNewDisks)+", the replicas with the newest records had lost their disks")
+	return words.When(n.onNewDisks > 0, "; in "+words.Partitions(n.onNewDisks)+", every replica had come back on a new disk")
 }
 
 // Reach says which period the metadata of the histories covers.
