@@ -207,7 +207,9 @@ func (p *Partition) DiskLoss() *DiskLoss {
 }
 
 // IsOfAllDisks reports whether a loss with the disks has left no replica any record.
-func (l *Loss) IsOfAllDisks() bool { return l.Cause == CauseLostDisks && (l.From == nil || *l.From == 0) }
+func (l *Loss) IsOfAllDisks() bool {
+	return l.Cause == CauseLostDisks && (l.From == nil || *l.From == 0)
+}
 
 // IsDestroyed reports whether no directory of the partition is left, so that the log will begin again at offset 0.
 func (p *Partition) IsDestroyed() bool {
