@@ -61,6 +61,12 @@ var startGroups = []group{
 		{"no-intact-leader", "A log needs the batches of its leader, which is damaged in the same place."},
 		{"runs-elsewhere", "The broker answers, but does not run on these directories."},
 	}},
+	{"why the keys of a compacted replica stay in doubt", "model.SuspicionResult", []entry{
+		{"denied", "This user may not read the topic, so the leader's log was not fetched."},
+		{"unread", "The leader's log could not be fetched whole, or not be compared."},
+		{"disputed", "Either this replica has missed the tombstones of some values, or the leader has lost those values."},
+		{"differs", "The latest values differ from the leader's, and the fault may be the leader's."},
+	}},
 	{"what the running cluster shows about a replica", "model.Outcome", []entry{
 		{"follows", "The leader's log continues it."},
 		{"truncates", "Its start truncates it."},
