@@ -14,7 +14,7 @@ var (
 	// fileListFlags take the files that follow them, as a shell pattern leaves them.
 	fileListFlags = []string{"server-log", "acks", "server-properties"}
 	// singleFlags name one input or filter. A second value would silently replace the first.
-	singleFlags = []string{"manifest", "verify", "against", "scan", "offsets", "positions", "times", "epochs", "where", "from", "to", "as-of", "follower"}
+	singleFlags = []string{"manifest", "verify", "against", "scan", "offsets", "positions", "times", "epochs", "where", "by", "from", "to", "as-of", "follower"}
 )
 
 // groupArguments turns "--server-log a b" into "--server-log a --server-log b" if b cannot be a PATH. It also refuses

@@ -31,7 +31,7 @@
 //	repairrun    connects the planner with repair/apply
 //	dump         kafsck dump
 //	dumpcompat   dump in the format of kafka-dump-log
-//	grep         kafsck grep
+//	grep         kafsck grep and kafsck stats
 //	exportrun    kafsck export
 //	manifestrun  kafsck manifest
 //	usage        kafsck usage

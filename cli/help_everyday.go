@@ -36,6 +36,7 @@ var everydayFlags = map[string]string{
 	"kafsck repair plan":     "out topic partition quick dead adopt full",
 	"kafsck report":          "out topic server-log acks known records",
 	"kafsck salvage":         "out topic partition prefer scan",
+	"kafsck stats":           "by topic partition times where lost full csv json",
 	"kafsck tui":             "topic partition schemas theme",
 	"kafsck txns":            "topic partition state all json",
 	"kafsck usage":           "server-properties topic set move-to full json",

@@ -17,7 +17,7 @@ import (
 	"kafsck/internal/exit"
 )
 
-// addSelectorFlags adds the flags with which dump, grep and export choose records.
+// addSelectorFlags adds the flags with which dump, grep, stats and export choose records.
 func addSelectorFlags(f *pflag.FlagSet, s *dump.Selectors) {
 	addFilterFlags(f)
 	f.Var(&brokerSelector{selected: (*brokerIDsFlag)(&s.Brokers)}, "broker", "only the records of the broker with this `ID`; ID=PATH gives an id to a directory without meta.properties (repeatable)")
@@ -58,7 +58,7 @@ func completeSelectors(ctx context.Context, a *console.App, r *request.Request, 
 	return s.Times.FindDay(ctx, a, r.Paths, &r.Input)
 }
 
-// prepareSearch completes the options of dump and grep, and returns the paths to read.
+// prepareSearch completes the options of dump, grep and stats, and returns the paths to read.
 func prepareSearch(ctx context.Context, a *console.App, r *request.Request, opt *dump.Options) ([]string, error) {
 	opt.Input = r.Input
 	if r.Folder != nil {
@@ -87,7 +87,7 @@ func prepareSearch(ctx context.Context, a *console.App, r *request.Request, opt 
 	return lost.Unfiltered().Paths, nil
 }
 
-// findLost asks export which records are lost, so that the three commands cannot disagree.
+// findLost asks export which records are lost, so that the commands cannot disagree.
 func findLost(ctx context.Context, a *console.App, r *request.Request, opt *dump.Options) error {
 	opt.LostRecords = dump.LostRecords{}
 	quiet := silenced(a)

@@ -49,6 +49,7 @@ var switchTrials = map[string][]string{
 	"repair undo":     {"copies/broker-1"},
 	"report":          {"copies --out out.md"},
 	"salvage":         {"copies"},
+	"stats":           {"copies", "--by key copies"},
 	"tui":             {"copies"},
 	"txns":            {"copies"},
 	"usage":           {"copies"},

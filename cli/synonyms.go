@@ -43,6 +43,7 @@ var synonyms = []synonym{
 	{"from-beginning e C", "offsets", "leave it out: each log is read from its beginning to its end"},
 	{"k value header grep search filter", "where", `use --key KEY or --where 'value contains "TEXT"', or find any text with kafsck grep PATTERN PATH`},
 	{"f formatter property", "value-format", "use --value-format, or --json for all fields"},
+	{"g group group-by count-by", "by", "use --by FIELD"},
 	{"J", "json", "use --json"},
 	{"r recursive", "topic", "leave it out: folders are always searched"},
 	{"u unified", "records", "use --records"},

@@ -23,7 +23,7 @@ const otherCommands = "Other commands"
 func verbGroups() []verbGroup {
 	return []verbGroup{
 		{"Everyday commands", []newCommand{
-			newVerdictCommand, newEpochsCommand, newDiffCommand, newGrepCommand, newTUICommand, newRepairCommand, newRecoverCommand,
+			newVerdictCommand, newEpochsCommand, newDiffCommand, newGrepCommand, newStatsCommand, newTUICommand, newRepairCommand, newRecoverCommand,
 			newLossCommand, newHistoryCommand, newCollectCommand, newDumpCommand, newExportCommand,
 		}},
 		{otherCommands, []newCommand{

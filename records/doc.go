@@ -8,6 +8,7 @@
 //	recordjson  the JSON fields of a record
 //	query       the language of --where
 //	search      the one search behind grep, --where and the browser
+//	stats       sums up the records of a search
 //	pattern     what a text or a regular expression matches
 //	dfa         matches regular expressions with a table
 //	literal     finds the texts that every match must contain

@@ -20,6 +20,7 @@
 //	clients     groups and txns
 //	inventory   ls, and the results of manifest and export
 //	dumptext    dump
+//	statistics  stats
 //	document    the report, as HTML or Markdown
 //	page        what the text printers share
 //	terminal    lays out text for a terminal

@@ -52,11 +52,14 @@ func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 	m := &Marker{inputs: in, incidents: map[*logdir.Case]*incident.Incident{}, directories: map[*logdir.Case]map[input.PartitionID][]*logdir.Partition{}}
 	m.logs = map[*logdir.Case]incident.NamedLogs{}
 	if where.needsTransactions() || in.Options.Committed {
-		m.judges = map[*logdir.Case]*txns.TransactionJudge{}
+		m.JudgeTransactions()
 	}
 	m.begin(input.PartitionID{})
 	return m
 }
+
+// JudgeTransactions makes the Marker find each outcome as exactly as a condition on transactionState needs it.
+func (m *Marker) JudgeTransactions() { m.judges = map[*logdir.Case]*txns.TransactionJudge{} }
 
 // Serve lets a search of a file ask what became of a transaction there.
 func (m *Marker) Serve(ctx context.Context, file *LogFile) {

@@ -30,6 +30,7 @@ type Schemas struct {
 type SchemaUse struct {
 	Shows    bool // the output has decoded values
 	Searches bool // a pattern is also looked for in them
+	Groups   bool // records are grouped by a field of them
 	Filter   *RecordFilter
 }
 
@@ -40,7 +41,7 @@ func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, path
 	if s.where != nil {
 		s.where.schemas = s
 	}
-	isNeeded := use.Shows || (s.where != nil && s.where.NeedsSchemas())
+	isNeeded := use.Shows || use.Groups || (s.where != nil && s.where.NeedsSchemas())
 	searches := use.Searches || s.where.searchesText()
 	switch {
 	case isNeeded || (searches && len(named) > 0):
@@ -53,6 +54,14 @@ func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, path
 		err = exit.Usagef("--schemas has no effect without --value-format schema or a --where on the key or the value")
 	}
 	return s, err
+}
+
+// Shown returns the schemas if the output shows decoded keys and values, and else nil.
+func (s *Schemas) Shown() *registry.Registry {
+	if s == nil || !s.show {
+		return nil
+	}
+	return s.registry
 }
 
 // decode decodes the key and value of a record. It skips the records of internal topics, which

@@ -77,7 +77,7 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 		}
 	}
 	if err != nil {
-		return nil, whereUsageError(err)
+		return nil, expressionError("--where", err)
 	}
 	w := &whereFilter{Condition: c, matcher: c.Matcher(), keys: keys, records: opt.Records, lacking: map[*query.Kind]bool{}}
 	w.flag = words.If(opt.Where == "", "--key", "--where")
@@ -97,15 +97,29 @@ func dumpedKinds(records bool) []*query.Kind {
 	})
 }
 
-// whereUsageError turns a compile error into a usage error that points at the faulty part of the
-// expression.
-func whereUsageError(err error) error {
+// CompileGrouping compiles --by, or returns nil without it.
+func CompileGrouping(by Expression) (*query.Grouping, error) {
+	if by == "" {
+		return nil, nil
+	}
+	g, err := query.CompileGrouping(string(by))
+	switch {
+	case err != nil:
+		return nil, expressionError("--by", err)
+	case g.Uses(query.KeyEffect):
+		return nil, exit.Usagef("--by: only kafsck export --lost knows the field %s", query.KeyEffect)
+	}
+	return g, nil
+}
+
+// expressionError turns a compile error into a usage error that points at the faulty part of a flag's expression.
+func expressionError(flag string, err error) error {
 	e, ok := errors.AsType[*query.Error](err)
 	if !ok {
 		return err
 	}
 	line, carets := e.Pointer(visible.Escape)
-	u := exit.Usagef("--where, %s\n  %s\n  %s", visible.Escape(e.Error()), line, carets)
+	u := exit.Usagef("%s, %s\n  %s\n  %s", flag, visible.Escape(e.Error()), line, carets)
 	if len(e.Names) > 0 {
 		u.Hint("known names: %s", words.Some(e.Names, shownNames))
 	}

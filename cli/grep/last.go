@@ -29,14 +29,14 @@ func (e *copyEnd) follows(other *copyEnd) bool {
 func isAmongLast(h *hit) bool { return h.Offset >= h.In.copy.lastFrom }
 
 // keepLast limits the copies of a log to their last matches. A copy that only lags adds no older ones.
-func (g *run) keepLast(ctx context.Context, reader *search.Reader, l *log) {
+func (s *scan) keepLast(ctx context.Context, reader *search.Reader, l *log) {
 	var ends []*copyEnd
 	for _, c := range l.copies {
-		ends = append(ends, g.endOf(ctx, reader, c))
+		ends = append(ends, s.endOf(ctx, reader, c))
 	}
 	from := int64(math.MaxInt64)
 	for _, e := range ends {
-		e.lastFrom = g.firstOfLast(e, ends)
+		e.lastFrom = s.firstOfLast(e, ends)
 		if len(e.offsets) > 0 {
 			from = min(from, e.lastFrom)
 		}
@@ -46,12 +46,12 @@ func (g *run) keepLast(ctx context.Context, reader *search.Reader, l *log) {
 	}
 }
 
-func (g *run) endOf(ctx context.Context, reader *search.Reader, c *logCopy) *copyEnd {
+func (s *scan) endOf(ctx context.Context, reader *search.Reader, c *logCopy) *copyEnd {
 	e := &copyEnd{logCopy: c, epoch: -1, firstFile: len(c.files)}
 	room := search.KeptBytes()
-	for missing := int64(g.opt.Last); e.firstFile > 0 && missing > 0; {
+	for missing := int64(s.opt.Last); e.firstFile > 0 && missing > 0; {
 		e.firstFile--
-		found := g.opt.LastHits(ctx, reader, &c.files[e.firstFile], missing, &room)
+		found := s.opt.LastHits(ctx, reader, &c.files[e.firstFile], missing, &room)
 		e.offsets = append(e.offsets, found.Offsets...)
 		e.epoch = max(e.epoch, found.Epoch)
 		missing -= found.Count
@@ -60,7 +60,7 @@ func (g *run) endOf(ctx context.Context, reader *search.Reader, c *logCopy) *cop
 }
 
 // firstOfLast returns the lowest offset at which a match of e is selected.
-func (g *run) firstOfLast(e *copyEnd, ends []*copyEnd) int64 {
+func (s *scan) firstOfLast(e *copyEnd, ends []*copyEnd) int64 {
 	var offsets []int64
 	for _, other := range ends {
 		if other.follows(e) {
@@ -68,10 +68,10 @@ func (g *run) firstOfLast(e *copyEnd, ends []*copyEnd) int64 {
 		}
 	}
 	offsets = lists.Distinct(offsets)
-	if int64(len(offsets)) < int64(g.opt.Last) {
+	if int64(len(offsets)) < int64(s.opt.Last) {
 		return math.MinInt64
 	}
-	return offsets[len(offsets)-int(g.opt.Last)]
+	return offsets[len(offsets)-int(s.opt.Last)]
 }
 
 // searchFrom limits a copy to the offsets that any copy shows, so that each line names all brokers that have its record.

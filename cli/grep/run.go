@@ -1,5 +1,5 @@
-// Package grep is the engine of kafsck grep. It searches all copies of each partition with package search, and merges
-// their matches by offset.
+// Package grep is the engine of kafsck grep and kafsck stats. It searches all copies of each partition with package search,
+// and merges their matches by offset.
 package grep
 
 import (
@@ -11,16 +11,13 @@ import (
 
 	"kafsck/cli/console"
 	"kafsck/cli/dump"
-	"kafsck/cli/input"
 	"kafsck/incident/model"
 	"kafsck/internal/exit"
 	"kafsck/internal/quietterm"
 	"kafsck/internal/words"
-	"kafsck/logdir"
 	"kafsck/records/pattern"
 	"kafsck/records/registry"
 	"kafsck/records/search"
-	"kafsck/report"
 	"kafsck/report/dumptext"
 )
 
@@ -40,25 +37,14 @@ type Options struct {
 // noMatch is the exit code of a complete search that has found nothing.
 const noMatch = 1
 
-// run is one search.
+// run is one search for a pattern.
 type run struct {
-	app        *console.App
-	opt        *Options
+	*scan
+	flags      *Options
 	pattern    *pattern.Pattern
-	where      *dump.RecordFilter
-	marker     *dump.Marker
-	json       *report.JSON // nil for text
 	text       dumptext.MatchText
 	onTerminal bool
 	line       []byte
-	progress   *console.Progress
-
-	totals     report.GrepTotals
-	markers    int64 // that --first or --last has selected
-	unsearched dump.Unsearched
-	untested   search.Untested
-	caveats    search.Caveats
-	changed    input.Changes
 }
 
 // Run searches the paths, and sets the exit code as grep does.
@@ -75,59 +61,40 @@ func Run(ctx context.Context, a *console.App, paths []string, opt *Options) erro
 	if p.IsEmpty() && !opt.Invert && opt.Limit() > 0 {
 		q.Pattern = nil // The selectors alone choose, so markers count as they do for dump and export.
 	}
-	where, err := dump.NewRecordFilter(opt.Selectors, opt.Values)
-	if where.AsksKeyEffect() {
-		err = dump.ErrKeyEffect
-	}
-	if err != nil {
+	g := &run{scan: &scan{app: a, opt: &opt.Options, verb: "grep"}, flags: opt, pattern: p, onTerminal: console.IsTerminal(a.RawOut)}
+	g.text = dumptext.MatchText{Finder: p, Values: dumptext.ValueFormat(opt.Values), Colour: g.onTerminal && allowsColour(), Shorten: g.onTerminal && !opt.Full}
+	defer g.close()
+	if err := g.open(ctx, paths, q); err != nil {
 		return err
 	}
-	if where != nil {
-		q.Where = where.Condition
-	}
-	values := dumptext.ValueFormat(opt.Values)
-	schemas, err := dump.LoadSchemas(ctx, a, opt.Schemas, paths, dump.SchemaUse{Shows: values == dumptext.ValueSchema, Searches: true, Filter: where})
-	if err != nil {
-		return err
-	}
-	g := &run{app: a, opt: opt, pattern: p, where: where, onTerminal: console.IsTerminal(a.RawOut)}
-	g.text = dumptext.MatchText{Finder: p, Values: values, Colour: g.onTerminal && allowsColour(), Shorten: g.onTerminal && !opt.Full}
-	if a.JSON && !a.Quiet {
-		g.json = a.JSONWriter("grep")
-		g.unsearched.JSON = g.json
-	}
-	in := dump.Inputs{App: a, Options: &opt.Options, Failed: g.failed}
-	defer in.Close()
-	g.marker = dump.NewMarker(&in, where)
-	defer g.marker.Close()
-	files, notes := in.SearchedLogs(ctx, paths, schemas)
-	for i := range files {
-		g.marker.Serve(ctx, &files[i])
-	}
-	logs := groupLogs(files)
-	if err := g.printMatches(ctx, search.New(q), logs); err != nil {
+	if err := g.printMatches(ctx); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
-	for _, l := range logs {
-		g.caveats.Add(l.caveats())
+	if g.totals.Matches == 0 && opt.MaxCount != 0 { // only "no match" is a claim about all partitions
+		g.reportAbsent()
 	}
-	if g.totals.Matches == 0 && opt.MaxCount != 0 && !opt.InFolder { // only "no match" is a claim about all partitions
-		in.ReportAbsent()
+	g.conclude()
+	if a.Bits == 0 && g.totals.Matches == 0 {
+		a.Bits = noMatch
 	}
-	return g.finish(schemas, notes)
+	if g.json == nil && opt.Count {
+		fmt.Fprintln(a.Output(), g.totals.Matches)
+	}
+	defer g.adviseOnPattern()
+	return g.finish()
 }
 
 func allowsColour() bool { return os.Getenv("NO_COLOR") == "" && quietterm.Term() != "dumb" }
 
-func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) error {
-	if g.opt.MaxCount == 0 {
+func (g *run) printMatches(ctx context.Context) error {
+	if g.flags.MaxCount == 0 {
 		return nil
 	}
-	for l, same := range g.records(ctx, s, logs) {
-		if first := same[0]; first.Legacy == nil && first.Frame.Batch.Attributes.Control() {
+	for l, same := range g.records(ctx) {
+		if same[0].IsControl() {
 			g.markers++
 			continue
 		}
@@ -136,12 +103,12 @@ func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) e
 		if g.app.Quiet {
 			break
 		}
-		if !g.opt.Count {
+		if !g.flags.Count {
 			if err := g.print(ctx, l, same); err != nil {
 				return fmt.Errorf("writing the result: %w", err)
 			}
 		}
-		if g.totals.Matches == g.opt.MaxCount {
+		if g.totals.Matches == g.flags.MaxCount {
 			break
 		}
 	}
@@ -152,11 +119,7 @@ func (g *run) printMatches(ctx context.Context, s *search.Search, logs []*log) e
 func (g *run) print(ctx context.Context, l *log, same []*hit) error {
 	first := same[0]
 	rec := g.decode(first)
-	var files []*dump.LogFile
-	for _, h := range same {
-		files = append(files, h.In.file)
-	}
-	rec.Visibility = g.marker.FactsOf(ctx, first.Record, files...)
+	rec.Visibility = g.factsOf(ctx, same)
 	var brokers []model.BrokerRef
 	var names []string
 	for _, h := range same {
@@ -200,70 +163,17 @@ func (g *run) decode(h *hit) dumptext.DumpRecord {
 	return rec
 }
 
-func (g *run) flush() error {
-	if buffered, ok := g.app.Stdout.(interface{ Flush() error }); ok {
-		return buffered.Flush()
-	}
-	return nil
-}
-
-// failed reports an input that could not be read to its end.
-func (g *run) failed(path string, err error) {
-	g.totals.Errors++
-	g.app.Fail(exit.Incomplete)
-	g.app.Complain("%s: %s", path, err)
-	if g.json != nil {
-		g.json.Errors([]logdir.PathError{{Path: path, Err: err}})
-	}
-}
-
-// finish says what could not be searched, and ends the output.
-func (g *run) finish(schemas *dump.Schemas, notes []logdir.Note) error {
+// adviseOnPattern says why the pattern may have missed records.
+func (g *run) adviseOnPattern() {
 	a := g.app
-	totals := &g.totals
-	for _, e := range g.changed.Failed {
-		g.failed(e.Path, e.Err)
+	if a.Quiet {
+		return
 	}
-	totals.Unsearched = g.unsearched.Bytes
-	totals.Undecoded = g.caveats.Undecoded
-	totals.Untested = g.untested.Total()
-	totals.Searched -= totals.Untested
-	switch {
-	case a.Bits != 0 || totals.Unsearched > 0 || totals.Untested > 0:
-		a.Bits = exit.Incomplete // A warning about an unfinished repair has set the code that here means no match.
-	case totals.Matches == 0:
-		a.Bits = noMatch
+	hasEscapedBar := !g.flags.Fixed && slices.ContainsFunc(g.flags.Patterns, func(p string) bool { return strings.Contains(p, `\|`) })
+	if g.totals.Matches == 0 && hasEscapedBar && !a.JSON {
+		a.Complain(`hint: as in grep -E, | separates alternatives, and \| is the character itself`)
 	}
-	notes = append(notes, g.changed.Notes()...)
-	if g.json != nil {
-		g.json.Notes(notes)
-		g.json.GrepSummary(a.Bits, *totals)
-	} else if g.opt.Count {
-		fmt.Fprintln(a.Output(), totals.Matches)
+	if g.flags.Words && g.totals.Undecoded > 0 {
+		a.Complain("warning: -w can miss a word in the records that were not decoded, because the length that is stored before a text may look like a letter; search without -w too")
 	}
-	err := g.flush() // The warnings come after the result.
-	if !a.JSON && !a.Quiet {
-		for _, n := range notes {
-			a.Complain("note: %s", n.Text)
-		}
-		if g.markers > 0 {
-			a.Complain("note: %s counted but not shown; --where '!control' counts only data", words.Count(g.markers, "transaction marker is", "transaction markers are"))
-		}
-		hasEscapedBar := slices.ContainsFunc(g.opt.Patterns, func(p string) bool { return strings.Contains(p, `\|`) })
-		if totals.Matches == 0 && !g.opt.Fixed && hasEscapedBar {
-			a.Complain(`hint: as in grep -E, | separates alternatives, and \| is the character itself`)
-		}
-	}
-	g.where.ReportKeys(a)
-	g.opt.LeftOut.Report(a)
-	schemas.NoteCaveats(a, g.caveats)
-	if g.opt.Words && totals.Undecoded > 0 && !a.Quiet {
-		a.Complain("warning: -w can miss a word in those records, because the length that is stored before a text may look like a letter; search without -w too")
-	}
-	g.unsearched.Report(a)
-	if totals.Untested > 0 {
-		a.Complain("could not search %s:", words.Records(totals.Untested))
-		schemas.ListFailures(a, g.untested)
-	}
-	return err
 }

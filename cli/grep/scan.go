@@ -8,6 +8,7 @@ import (
 
 	"kafsck/cli/dump"
 	"kafsck/internal/exit"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/records/search"
 	"kafsck/segment"
@@ -23,42 +24,43 @@ type place struct {
 
 // records yields the distinct matching records of all logs. The n-th reader takes the n-th copy of every log, so each can
 // work ahead across small partitions.
-func (g *run) records(ctx context.Context, s *search.Search, logs []*log) iter.Seq2[*log, []*hit] {
+func (s *scan) records(ctx context.Context) iter.Seq2[*log, []*hit] {
 	return func(yield func(*log, []*hit) bool) {
+		engine, logs := search.New(s.query), s.logs
 		most := 0
 		for _, l := range logs {
 			most = max(most, len(l.copies))
 		}
 		readers := make([]*search.Reader, most)
 		for i := range readers {
-			readers[i] = s.Reader(ctx, most)
+			readers[i] = engine.Reader(ctx, most)
 			readers[i].SkipQuietBatches()
 			defer readers[i].Close()
 		}
-		if g.opt.Last == 0 {
+		if s.opt.Last == 0 {
 			plan(readers, logs)
 		}
-		g.progress = g.app.NewBar("searching", sizeOf(logs...))
-		defer g.progress.Finish()
+		s.progress = s.app.NewBar(words.If(s.query.Measures, "counting", "searching"), sizeOf(logs...))
+		defer s.progress.Finish()
 		for _, l := range logs {
-			if g.opt.Last > 0 {
+			if s.opt.Last > 0 {
 				size := sizeOf(l)
-				g.keepLast(ctx, readers[0], l)
-				g.progress.Add(size - sizeOf(l))
+				s.keepLast(ctx, readers[0], l)
+				s.progress.Add(size - sizeOf(l))
 			}
 			var copies []iter.Seq[*hit]
 			for i, c := range l.copies {
-				copies = append(copies, g.hitsOf(ctx, readers[i], c))
+				copies = append(copies, s.hitsOf(ctx, readers[i], c))
 			}
 			var count dump.RecordCount
 			for same := range search.Merge(copies) {
-				if g.opt.Last > 0 && !slices.ContainsFunc(same, isAmongLast) {
+				if s.opt.Last > 0 && !slices.ContainsFunc(same, isAmongLast) {
 					continue
 				}
 				if ctx.Err() != nil || !yield(l, same) {
 					return
 				}
-				if count++; count == g.opt.First {
+				if count++; count == s.opt.First {
 					break
 				}
 			}
@@ -89,10 +91,10 @@ func sizeOf(logs ...*log) (bytes int64) {
 	return bytes
 }
 
-func (g *run) hitsOf(ctx context.Context, reader *search.Reader, c *logCopy) iter.Seq[*hit] {
+func (s *scan) hitsOf(ctx context.Context, reader *search.Reader, c *logCopy) iter.Seq[*hit] {
 	return func(yield func(*hit) bool) {
 		for i := range c.files {
-			if ctx.Err() != nil || !g.searchFile(ctx, reader, &hit{In: place{c, &c.files[i]}}, yield) {
+			if ctx.Err() != nil || !s.searchFile(ctx, reader, &hit{In: place{c, &c.files[i]}}, yield) {
 				return
 			}
 		}
@@ -100,46 +102,44 @@ func (g *run) hitsOf(ctx context.Context, reader *search.Reader, c *logCopy) ite
 }
 
 // searchFile yields h for each matching record of its file, and reports whether the caller wants more.
-func (g *run) searchFile(ctx context.Context, reader *search.Reader, h *hit, yield func(*hit) bool) bool {
+func (s *scan) searchFile(ctx context.Context, reader *search.Reader, h *hit, yield func(*hit) bool) bool {
 	file := h.In.file
-	defer g.checkAfterReading(file)
+	defer s.checkAfterReading(file)
 	defer func() { file.Found = nil }()
-	gaps := search.NewGaps(file.File, func(gap search.Gap) { g.unsearched.Add(file.Heading, gap) })
+	gaps := search.NewGaps(file.File, func(gap search.Gap) { s.unsearched.Add(file.Heading, gap) })
 	defer gaps.End()
+	yieldHits := h.Each
+	if s.query.Measures && s.opt.Limit() == 0 { // --first and --last count single records.
+		yieldHits = h.Whole
+	}
 	for p, err := range reader.Parts(file.File) {
 		if err != nil {
 			if ctx.Err() == nil {
-				g.failed(file.At.File, segment.PlainCause(err))
+				s.failed(file.At.File, segment.PlainCause(err))
 			}
 			break
 		}
 		expected := gaps.NextOffset()
 		gaps.Add(p)
-		g.progress.Add(p.Frame.Len)
+		s.progress.Add(p.Frame.Len)
 		if p.Frame.Kind == segment.Embedded {
 			continue // It is reported as a gap, since its records are not those of this partition.
 		}
-		g.totals.Searched += p.Searched
-		g.untested.Merge(p.Untested)
+		s.totals.Searched += p.Searched
+		s.untested.Merge(p.Untested)
 		h.In.copy.caveats.Add(p.Caveats)
 		if len(p.Hits) == 0 {
 			continue
 		}
-		h.Fault = p.Fault()
-		highest := highestOrder(reader, p, expected)
-		for _, r := range p.Matches() {
-			h.Record = r
-			h.Order = min(r.Offset, highest)
-			if !yield(h) {
-				return false
-			}
+		if !yieldHits(p, highestOrder(reader, p, expected), yield) {
+			return false
 		}
 	}
 	// Only a file that seems to end before the next one begins is worth a look at its log.
 	if next := gaps.NextOffset(); next < file.NextBaseOffset {
-		for _, gap := range g.marker.HolesAfter(ctx, file, next) {
-			g.app.Fail(exit.Incomplete)
-			g.unsearched.Add(file.Heading, gap)
+		for _, gap := range s.marker.HolesAfter(ctx, file, next) {
+			s.app.Fail(exit.Incomplete)
+			s.unsearched.Add(file.Heading, gap)
 		}
 	}
 	return true
@@ -161,9 +161,9 @@ func highestOrder(reader *search.Reader, p *search.Part, expected int64) int64 {
 }
 
 // checkAfterReading reports bad sectors, which were read as zeros, and notes a file that has changed.
-func (g *run) checkAfterReading(file *dump.LogFile) {
+func (s *scan) checkAfterReading(file *dump.LogFile) {
 	for _, e := range logdir.BadSectors(slices.Values([]*logdir.File{file.Content})) {
-		g.failed(file.At.File, e.Err)
+		s.failed(file.At.File, e.Err)
 	}
-	g.changed.Check(file.Content)
+	s.changed.Check(file.Content)
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // needFiles lists the verbs that need the real files, because a bundle does not hold enough for them.
-var needFiles = []string{"repair epochs", "salvage", "dump", "grep", "txns", "predict start", "predict catchup"}
+var needFiles = []string{"repair epochs", "salvage", "dump", "grep", "stats", "txns", "predict start", "predict catchup"}
 
 // NeedsFiles reports whether a command line, from its verb on, cannot work on a bundle.
 func NeedsFiles(command string) bool {

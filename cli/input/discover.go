@@ -19,10 +19,11 @@ import (
 func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options {
 	verb := strings.Join(a.Verb, " ")
 	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
-	showsRecords := slices.Contains([]string{"dump", "grep", "tui"}, verb) || (verb == "export" && !a.Compares)
+	takesFiles := slices.Contains([]string{"dump", "grep", "stats"}, verb)
+	showsRecords := takesFiles || verb == "tui" || (verb == "export" && !a.Compares)
 	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk, IgnorePrestart: asBroker,
 		PairCopies: a.Compares, BareCheckpoints: verb == "epochs", PrestartAlone: showsRecords,
-		CompareLeftovers: verb == "diff" || verb == "epochs", DeletedSegments: verb != "dump" && verb != "grep"}
+		CompareLeftovers: verb == "diff" || verb == "epochs", DeletedSegments: !takesFiles}
 }
 
 // Compares reports whether a verb may assume that logs are copies of one partition. The others would take records

@@ -198,7 +198,7 @@ func (f *BrokerFlag) Set(s string) error {
 	id, p, ok := strings.Cut(s, "=")
 	n, err := strconv.ParseInt(id, 10, 32)
 	if !ok || err != nil || n < 0 || p == "" {
-		return fmt.Errorf("want ID=PATH, such as 1=copies/host-a. Only dump, grep and export select a broker by its id; here, give that broker's directories as the PATH")
+		return fmt.Errorf("want ID=PATH, such as 1=copies/host-a. Only dump, grep, stats and export select a broker by its id; here, give that broker's directories as the PATH")
 	}
 	*f = append(*f, logdir.BrokerID{Path: p, ID: int32(n)})
 	return nil

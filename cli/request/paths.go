@@ -17,7 +17,7 @@ import (
 // fileRule says which files the verb takes for their directories. The verbs that show files take them as they are.
 func (r *Request) fileRule() (rule place.Rule, applies bool) {
 	switch r.Verb {
-	case "dump", "grep":
+	case "dump", "grep", "stats":
 		return place.AllEntries, false
 	case "salvage", "repair plan", "repair epochs", "tui":
 		return place.AllEntries, true

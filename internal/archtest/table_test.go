@@ -67,6 +67,8 @@ var product = rules{
 		"github.com/spf13/pflag":                     {"cmd/kafsck-restore/command", "cli"},
 		"github.com/dustin/go-humanize":              {"format/archive", "internal/parse", "incident", "replica", "report/restart", "internal/words"},
 		"github.com/charmbracelet":                   {"internal/visible", "format/serverlog", "tui"},
+		"github.com/axiomhq/hyperloglog":             {"records/stats"},
+		"github.com/HdrHistogram/hdrhistogram-go":    {"records/stats"},
 		"github.com/expr-lang/expr":                  {"records/query"},
 		"github.com/parquet-go/parquet-go":           {"records/export"},
 		"github.com/mikelolasagasti/xz":              {"format/archive"},

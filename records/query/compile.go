@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"reflect"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -30,14 +29,14 @@ const (
 
 // Compile checks an expression against the fields of the given kinds and compiles it. Any error is an *Error.
 func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
-	return compile(expression, nil, kinds, false)
+	return compile(expression, nil, kinds, false, (*rewriter).condition)
 }
 
 // CompileWithKeys is Compile for the records that also have one of some keys. Each is compared as in
 // key == "…", but they do not count towards the size limits. The expression may be empty if there is a key.
 // base64 is for a user who sees keys and values in base64, so that a string may also be one of those.
 func CompileWithKeys(expression string, keys []string, kinds []*Kind, base64 bool) (*Condition, error) {
-	return compile(expression, keys, kinds, base64)
+	return compile(expression, keys, kinds, base64, (*rewriter).condition)
 }
 
 // hasKey returns the condition key in [keys…].
@@ -49,7 +48,8 @@ func hasKey(keys []string) ast.Node {
 	return &ast.BinaryNode{Operator: "in", Left: &ast.IdentifierNode{Value: "key"}, Right: list}
 }
 
-func compile(typed string, keys []string, kinds []*Kind, base64 bool) (c *Condition, err error) {
+// compile takes in rewrite what the expression as a whole must be.
+func compile(typed string, keys []string, kinds []*Kind, base64 bool, rewrite func(*rewriter, ast.Node) ast.Node) (c *Condition, err error) {
 	expression := typed
 	defer func() {
 		switch r := recover().(type) {
@@ -83,7 +83,7 @@ func compile(typed string, keys []string, kinds []*Kind, base64 bool) (c *Condit
 		tree.Node = &ast.BinaryNode{Operator: "&&", Left: hasKey(keys), Right: tree.Node}
 	}
 	w := rewriter{text: expression, kinds: kinds, firstUse: map[string]ast.Node{}, base64: base64, patterns: map[ast.Node]*pattern.Pattern{}, searched: map[string]bool{}}
-	tree.Node = w.condition(tree.Node)
+	tree.Node = rewrite(&w, tree.Node)
 	c = &Condition{text: typed, slots: w.slots, asked: map[*Kind]bool{}, lacks: map[*Kind]string{}, batch: true, searched: w.searched}
 	if err := w.askedOf(c); err != nil {
 		return nil, err
@@ -108,7 +108,6 @@ func compile(typed string, keys []string, kinds []*Kind, base64 bool) (c *Condit
 		}
 	}
 	config = conf.New(env)
-	config.Expect = reflect.Bool
 	ast.Walk(&tree.Node, &textFunctions{config, w.patterns})
 	if _, err := checker.Check(tree, config); err != nil {
 		return nil, parseError(expression, err)

@@ -110,23 +110,11 @@ func (c *Condition) Matcher() *Matcher {
 
 // Match reports whether a line satisfies the condition.
 func (m *Matcher) Match(l *Line) bool {
-	c := m.c
-	if l.Kind != m.kind || m.kind == nil {
-		if !c.asked[l.Kind] {
-			return false
-		}
-		m.prepare(l.Kind)
+	if !m.begin(l) {
+		return false
 	}
-	m.lines++
-	for i := range c.slots {
-		s := &c.slots[i]
-		v := m.read(s, &m.inputs[i], l)
-		if v != m.last[i] {
-			m.put(s, v)
-			m.last[i] = v
-		}
-	}
-	out, err := m.vm.Run(c.program, m.env)
+	m.load(l)
+	out, err := m.vm.Run(m.c.program, m.env)
 	if err != nil {
 		if m.Failed++; m.Err == nil {
 			m.Err = err
@@ -135,6 +123,30 @@ func (m *Matcher) Match(l *Line) bool {
 	}
 	is, _ := out.(bool)
 	return is
+}
+
+// begin moves on to a line, and reports whether its kind has all the fields that are used.
+func (m *Matcher) begin(l *Line) bool {
+	if l.Kind != m.kind || m.kind == nil {
+		if !m.c.asked[l.Kind] {
+			return false
+		}
+		m.prepare(l.Kind)
+	}
+	m.lines++
+	return true
+}
+
+// load gives the program the values of a line.
+func (m *Matcher) load(l *Line) {
+	for i := range m.c.slots {
+		s := &m.c.slots[i]
+		v := m.read(s, &m.inputs[i], l)
+		if v != m.last[i] {
+			m.put(s, v)
+			m.last[i] = v
+		}
+	}
 }
 
 // put sets the program's variable for a slot. Whole numbers are stored as int, the only type that expr compares

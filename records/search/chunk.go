@@ -11,6 +11,10 @@ const (
 	chunkBytes = 1 << 20
 	// maxKept is the size of chunk.kept up to which it also takes decompressed batches. Others are decompressed again.
 	maxKept = 1 << 20
+	// measuredChunkBytes takes the place of chunkBytes if the hits are measured, and maxMeasured limits the memory for
+	// that. Nearly every batch is then kept, and those of a small chunk are still in the processor's cache when they are used.
+	measuredChunkBytes = 256 << 10
+	maxMeasured        = 2 << 20
 )
 
 // chunk has the results for the batches that begin in the bytes [from, to) of a file.
@@ -24,6 +28,8 @@ type chunk struct {
 	batches []testedBatch
 	kept    []byte // the batches that have something to report, and the headers of all others
 	hits    int
+	// measures has the memory for those of all batches.
+	measures Measures
 
 	// These belong to the Reader's goroutine.
 	awaited bool
@@ -47,7 +53,7 @@ func (c *chunk) add(p *Part) {
 	b.otherFraming = int32(p.OtherFraming)
 	hasRareDoubts := len(p.Untested) > 0 || p.NoTime > 0 || p.NoEpoch > 0
 	if len(p.Hits) > 0 || hasRareDoubts || p.Err != nil {
-		b.found = &Result{Hits: slices.Clone(p.Hits), Doubts: p.Doubts, Err: p.Err}
+		b.found = &Result{Hits: slices.Clone(p.Hits), Measures: c.measures.keep(p.Measures), Doubts: p.Doubts, Err: p.Err}
 		c.hits += len(p.Hits)
 	} else {
 		raw = raw[:batch.HeaderSize]

@@ -1,4 +1,4 @@
-// Package search finds records in log segments, for grep, dump --where, export --where and the browser.
+// Package search finds records in log segments, for grep, stats, dump --where, export --where and the browser.
 //
 // A [Matcher] tests one batch at a time. It looks for the literal texts of the query in the decompressed batch, and decodes
 // the records only if they are there.

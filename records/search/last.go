@@ -187,7 +187,9 @@ func (t *tail) keep(p *Part, needed int64) {
 	}
 }
 
-func sizeOf(p *Part) int64 { return partBytes + int64(len(p.Frame.Raw)+4*len(p.Hits)) }
+func sizeOf(p *Part) int64 {
+	return partBytes + int64(len(p.Frame.Raw)+4*len(p.Hits)+p.Measures.size())
+}
 
 // appendPart appends a copy of a part. One without a match or a fault becomes a summary, or joins the last one.
 func (t *tail) appendPart(list []*Part, p *Part) []*Part {
@@ -205,6 +207,10 @@ func (t *tail) appendPart(list []*Part, p *Part) []*Part {
 	}
 	kept := &Part{Frame: &frame, Result: p.Result, IsSummary: isSummary}
 	kept.Hits = slices.Clone(p.Hits)
+	kept.Measures = Measures{}
+	if len(p.Hits) > 0 {
+		kept.Measures = new(Measures).keep(p.Measures)
+	}
 	kept.Untested = slices.Clone(p.Untested)
 	kept.payload = nil
 	t.bytes += sizeOf(kept)

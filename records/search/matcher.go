@@ -13,6 +13,8 @@ import (
 type Result struct {
 	// Hits are the indexes of the matching records in the batch, in ascending order.
 	Hits []int32
+	// Measures are those of the hits, if the query asks for them.
+	Measures Measures
 	// Searched counts the records within the ranges of the Log.
 	Searched int64
 	Doubts
@@ -58,12 +60,25 @@ func (p *Part) Matches() iter.Seq2[int, *segment.Record] {
 
 func (p *Part) keepHits(accepts func(*segment.Record) bool) {
 	var kept []int32
+	var measures []Measure
+	nth := 0
 	for index, r := range p.Matches() {
 		if accepts(r) {
 			kept = append(kept, int32(index))
+			measures = append(measures, p.measureOf(nth)...)
 		}
+		nth++
 	}
 	p.Hits = kept
+	p.Measures.List = measures
+}
+
+// measureOf returns the measure of the nth hit, or none if the query has not asked for it.
+func (p *Part) measureOf(nth int) []Measure {
+	if len(p.Measures.List) == 0 {
+		return nil
+	}
+	return p.Measures.List[nth : nth+1]
 }
 
 // recordsOf is records.Of, but uses the decompressed payload unless that is nil.
@@ -98,6 +113,10 @@ type Matcher struct {
 	needsTransactions          bool
 	isWorker                   bool // it runs beside the goroutine that reads the results
 
+	grouper *query.Grouper // nil without Query.GroupBy
+	// These are for Query.GroupBy what the fields above are for the condition.
+	groupNeedsSchemas, groupReadsShown, groupNeedsTransactions bool
+
 	// These are reused, to avoid allocations for each record.
 	part    Part
 	decoded dumprecord.Record
@@ -122,13 +141,19 @@ func (s *Search) newMatcher(limit int64) *Matcher {
 		m.searchesKey = m.searchesKey || key
 		m.searchesValue = m.searchesValue || value
 	}
+	if by := s.query.GroupBy; by != nil {
+		m.grouper = by.Grouper()
+		m.groupNeedsSchemas = by.NeedsSchemas()
+		m.groupReadsShown = by.ReadsKeyOrValue()
+		m.groupNeedsTransactions = by.NeedsTransactions()
+	}
 	return m
 }
 
 // Frame tests the records of a frame.
 func (m *Matcher) Frame(log *Log, f *segment.Frame) *Part {
 	p := &m.part
-	*p = Part{Frame: f, Result: Result{Hits: p.Hits[:0]}, decompressor: m.decompressor}
+	*p = Part{Frame: f, Result: Result{Hits: p.Hits[:0], Measures: p.Measures.emptied()}, decompressor: m.decompressor}
 	switch {
 	case f.Kind == segment.Batch && f.Damage == nil && f.Raw != nil:
 		m.intactBatch(log, p)
@@ -202,6 +227,9 @@ func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals, mayDecode bool) {
 		}
 		index++
 		p.badMessage = p.badMessage || r.BadCRC
+		if m.query.Measures {
+			p.Measures.countStored(r)
+		}
 		log.CountUnjudged(r, &p.Caveats)
 		if !log.Selects(r.Offset, r.Timestamp, EpochOf(r)) {
 			continue
@@ -210,6 +238,9 @@ func (m *Matcher) eachRecord(log *Log, p *Part, hasLiterals, mayDecode bool) {
 		mayMatch := hasLiterals && (p.payload == nil || m.filter.accepts(p.payload[r.Pos:r.Pos+r.Len]))
 		if (mayMatch || mayDecode) && m.test(log, r, mayMatch, &p.Doubts) {
 			p.Hits = append(p.Hits, index)
+			if m.query.Measures {
+				m.measure(log, r, p)
+			}
 		}
 		if p.needsLookup {
 			return

@@ -22,6 +22,10 @@ type Query struct {
 	// Keys are the forms that the key may have, as stored or as decoded.
 	Keys  [][]byte
 	Where *query.Condition
+
+	// Measures asks for Result.Measures. They have the value of GroupBy, unless that is nil.
+	Measures bool
+	GroupBy  *query.Grouping
 }
 
 // readsText reports whether the query looks at whatever text a record is decoded to.

@@ -36,6 +36,9 @@ type Search struct {
 // New prepares a search on as many cores as the budget allows.
 func New(q Query) *Search {
 	s := &Search{query: q, filter: q.filter(), chunkBytes: chunkBytes}
+	if q.Measures {
+		s.chunkBytes = measuredChunkBytes
+	}
 	s.workers = make(chan *worker, min(budget.Jobs(), budget.Scale(maxWorkers)))
 	for range cap(s.workers) {
 		m := s.newMatcher(maxDecompressed)
@@ -297,6 +300,7 @@ func (r *Reader) startChunk(s *source) {
 		r.spare = r.spare[:n-1]
 		c.batches = old.batches[:0]
 		c.kept = old.kept[:0]
+		c.measures = old.measures.emptied()
 	}
 	s.next = c.to
 	r.chunks = append(r.chunks, c)

@@ -53,7 +53,7 @@ func (w *worker) search(c *chunk) {
 	w.filteredTo = 0
 	view := &w.frame.Batch
 	joins := c.joins && w.matcher.decidesByBytes(&c.source.file.Log)
-	for wasted := 0; wasted <= maxWasted && c.hits <= maxHits; {
+	for wasted := 0; wasted <= maxWasted && c.hits <= maxHits && c.measures.size() <= maxMeasured; {
 		if w.position >= w.to || !w.load(batch.HeaderSize) {
 			return
 		}

@@ -36,6 +36,11 @@ var ValueFormats = []ValueFormat{ValueAuto, ValueText, ValueHex, ValueBase64, Va
 // the full size if there are more. A max of 0 means no limit. A nil b is shown as "null".
 func (f ValueFormat) Show(b []byte, max int) string { return string(f.append(nil, b, max)) }
 
+// ShowDecoded is Show for a key or value that may have a decoded or a readable form.
+func (f ValueFormat) ShowDecoded(b []byte, v *registry.Value, form *readable.Form, max int) string {
+	return string(f.appendDecoded(nil, b, v, form, max))
+}
+
 // append appends the result of Show to dst.
 func (f ValueFormat) append(dst, b []byte, max int) []byte {
 	if b == nil {
