@@ -5,16 +5,21 @@ package batch
 func (it *recordReader) place(rec *Record, start, end, timestampDelta int64, offsetDelta int32) {
 	rec.Offset = it.h.BaseOffset + int64(offsetDelta)
 	rec.OffsetDelta = offsetDelta
-	rec.Timestamp = it.h.BaseTimestamp + timestampDelta
+	rec.Timestamp = it.h.timestampAt(timestampDelta)
 	rec.Sequence = -1
 	rec.Pos = start
 	rec.Len = end - start
-	if it.h.Attributes.TimestampType() == LogAppendTime {
-		rec.Timestamp = it.h.MaxTimestamp
-	}
 	if it.h.BaseSequence >= 0 {
 		rec.Sequence = IncrementSequence(it.h.BaseSequence, offsetDelta)
 	}
+}
+
+// timestampAt returns the timestamp of a record with that delta.
+func (h *Header) timestampAt(delta int64) int64 {
+	if h.Attributes.TimestampType() == LogAppendTime {
+		return h.MaxTimestamp
+	}
+	return h.BaseTimestamp + delta
 }
 
 // quick decodes the next record if it is sound and has no headers, as nearly all are, at

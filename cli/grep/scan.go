@@ -38,7 +38,7 @@ func (s *scan) records(ctx context.Context) iter.Seq2[*log, []*hit] {
 			defer readers[i].Close()
 		}
 		if s.opt.Last == 0 {
-			plan(readers, logs)
+			s.plan(readers)
 		}
 		s.progress = s.app.NewBar(words.If(s.query.Measures, "counting", "searching"), sizeOf(logs...))
 		defer s.progress.Finish()
@@ -68,11 +68,15 @@ func (s *scan) records(ctx context.Context) iter.Seq2[*log, []*hit] {
 	}
 }
 
+// takesWholeParts reports whether a hit may stand for a whole batch. --first and --last count single records.
+func (s *scan) takesWholeParts() bool { return s.query.Measures && s.opt.Limit() == 0 }
+
 // plan gives each reader its files.
-func plan(readers []*search.Reader, logs []*log) {
-	for _, l := range logs {
+func (s *scan) plan(readers []*search.Reader) {
+	for _, l := range s.logs {
 		for i, c := range l.copies {
 			for _, f := range c.files {
+				f.OnlyMeasures = s.takesWholeParts() && len(l.copies) == 1 && f.Accepts == nil
 				readers[i].Plan(f.File)
 			}
 		}
@@ -109,7 +113,7 @@ func (s *scan) searchFile(ctx context.Context, reader *search.Reader, h *hit, yi
 	gaps := search.NewGaps(file.File, func(gap search.Gap) { s.unsearched.Add(file.Heading, gap) })
 	defer gaps.End()
 	yieldHits := h.Each
-	if s.query.Measures && s.opt.Limit() == 0 { // --first and --last count single records.
+	if s.takesWholeParts() {
 		yieldHits = h.Whole
 	}
 	for p, err := range reader.Parts(file.File) {

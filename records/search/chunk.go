@@ -55,12 +55,14 @@ func (c *chunk) add(p *Part) {
 	if len(p.Hits) > 0 || hasRareDoubts || p.Err != nil {
 		b.found = &Result{Hits: slices.Clone(p.Hits), Measures: c.measures.keep(p.Measures), Doubts: p.Doubts, Err: p.Err}
 		c.hits += len(p.Hits)
-	} else {
+	}
+	keepsRecords := b.found != nil && !c.source.file.OnlyMeasures
+	if !keepsRecords {
 		raw = raw[:batch.HeaderSize]
 	}
 	c.kept = append(c.kept, raw...)
 	b.end = int32(len(c.kept))
-	savesWork := len(p.Hits) > 0 && p.Frame.Batch.Attributes.Codec() != batch.None
+	savesWork := keepsRecords && len(p.Hits) > 0 && p.Frame.Batch.Attributes.Codec() != batch.None
 	if savesWork && len(c.kept)+len(p.payload) <= maxKept {
 		c.kept = append(c.kept, p.payload...)
 	}

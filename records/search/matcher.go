@@ -27,7 +27,7 @@ type Result struct {
 }
 
 // Part is a frame with its result. It is valid until the next one is requested. The frame may lack its Raw if the
-// result has nothing to report.
+// result has nothing to report, or if its file has OnlyMeasures.
 type Part struct {
 	Frame *segment.Frame
 	Result
@@ -121,6 +121,7 @@ type Matcher struct {
 	part    Part
 	decoded dumprecord.Record
 	line    query.Line
+	sized   []batch.Sized
 }
 
 // Matcher returns a matcher for frames or records that the caller reads itself.
@@ -179,6 +180,9 @@ func (m *Matcher) intactBatch(log *Log, p *Part) {
 		return
 	}
 	p.payload = payload
+	if m.measuresAll() && log.includes(h) && m.measureAll(p) {
+		return
+	}
 	hasLiterals := m.filter.accepts(payload)
 	mayDecode := m.mayDecode(log, payload)
 	if hasLiterals || mayDecode || !log.includes(h) {

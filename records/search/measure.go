@@ -80,6 +80,31 @@ func (m *Matcher) measure(log *Log, r *segment.Record, p *Part) {
 	all.List = append(all.List, x)
 }
 
+// measuresAll reports whether every record within the ranges matches, and only its sizes are needed.
+func (m *Matcher) measuresAll() bool {
+	testsRecords := m.where != nil || m.query.readsText()
+	return m.query.Measures && m.grouper == nil && !testsRecords
+}
+
+// measureAll makes each record of a decompressed batch a hit. It changes nothing and reports false if one is not sound.
+func (m *Matcher) measureAll(p *Part) (isSound bool) {
+	if m.sized, isSound = p.Frame.Batch.AppendSizes(m.sized[:0], p.payload); !isSound {
+		return false
+	}
+	all := &p.Measures
+	for i := range m.sized {
+		r := &m.sized[i]
+		start := uint32(len(all.text))
+		all.text = append(all.text, r.Key...)
+		all.List = append(all.List, Measure{r.Offset, r.Timestamp, sizeOrNull(r.Key), int32(r.ValueBytes), int32(r.HeaderBytes), start, uint32(len(all.text))})
+		p.Hits = append(p.Hits, int32(i))
+	}
+	p.Searched = int64(len(m.sized))
+	all.Records = p.Searched
+	all.PlainBytes = batch.HeaderSize + int64(len(p.payload))
+	return true
+}
+
 func sizeOrNull(b []byte) int32 {
 	if b == nil {
 		return -1

@@ -54,7 +54,8 @@ func (h *Hit[T]) Whole(p *Part, highest int64, yield func(*Hit[T]) bool) bool {
 	for i := range list {
 		h.last = max(h.last, list[i].Offset)
 	}
-	if len(list) == 0 || h.last > highest || p.Frame.Kind != segment.Batch {
+	isOutOfOrder := h.last > highest && p.Frame.Raw != nil // Without the records, there is no other copy to keep in step.
+	if len(list) == 0 || isOutOfOrder || p.Frame.Kind != segment.Batch {
 		return h.Each(p, highest, yield)
 	}
 	h.outline = segment.Record{Frame: p.Frame, Record: batch.Record{Offset: list[0].Offset, Timestamp: list[0].Timestamp}}

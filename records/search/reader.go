@@ -62,6 +62,9 @@ type File struct {
 	Found *Found
 	// IsBrief is set if the caller stops a few batches after From, so that any work ahead would be wasted.
 	IsBrief bool
+	// OnlyMeasures is set if the caller takes each part as a whole, and compares it with no other copy. The workers then need
+	// not keep the records.
+	OnlyMeasures bool
 
 	to int64 // unless it is 0, no chunk begins from this position on
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// table counts the records of each text. Go's map takes three times as long for a million keys, and its memory cannot be
-// measured. The zero value is empty.
+// table counts the records of each text. Unlike Go's map, it has no pointer for each key that the garbage collector would
+// follow, and its memory is known. The zero value is empty.
 type table struct {
 	// slots is a hash table with linear probing. A slot has 32 bits of the hash, and then the index of its entry plus one.
 	// Its place comes from the highest bits, so that doubling the table reads and writes it in order.
@@ -122,8 +122,11 @@ func (t *table) compareTexts(a, b uint32) int { return bytes.Compare(t.text(a), 
 // compare puts the entry with more records first, and then the one with more bytes.
 func (t *table) compare(a, b uint32) int {
 	x, y := t.entry(a), t.entry(b)
-	if order := cmp.Or(cmp.Compare(y.Records, x.Records), cmp.Compare(y.Bytes, x.Bytes)); order != 0 {
-		return order
+	switch {
+	case x.Records != y.Records:
+		return cmp.Compare(y.Records, x.Records)
+	case x.Bytes != y.Bytes:
+		return cmp.Compare(y.Bytes, x.Bytes)
 	}
 	return t.compareTexts(a, b)
 }
