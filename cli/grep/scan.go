@@ -3,7 +3,6 @@ package grep
 import (
 	"context"
 	"iter"
-	"math"
 	"slices"
 
 	"kafsck/cli/dump"
@@ -135,7 +134,7 @@ func (s *scan) searchFile(ctx context.Context, reader *search.Reader, h *hit, yi
 		if len(p.Hits) == 0 {
 			continue
 		}
-		if !yieldHits(p, highestOrder(reader, p, expected), yield) {
+		if !yieldHits(p, reader.HighestOrder(p, expected), yield) {
 			return false
 		}
 	}
@@ -147,21 +146,6 @@ func (s *scan) searchFile(ctx context.Context, reader *search.Reader, h *hit, yi
 		}
 	}
 	return true
-}
-
-// highestOrder limits the order of the hits in a frame whose offsets may be too high, by the offset at which the log
-// goes on. No CRC covers a base offset. expected is the offset after the previous batch.
-func highestOrder(reader *search.Reader, p *search.Part, expected int64) int64 {
-	base := p.Frame.Batch.BaseOffset
-	if p.Frame.Kind == segment.Legacy {
-		base = p.Frame.Legacy.Offset
-	}
-	if base > expected || p.Frame.Damage != nil {
-		if next := reader.OffsetAfter(p); next > max(expected, 0) {
-			return next - 1
-		}
-	}
-	return math.MaxInt64
 }
 
 // checkAfterReading reports bad sectors, which were read as zeros, and notes a file that has changed.

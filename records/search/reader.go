@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"iter"
+	"math"
 	"slices"
 	"sync"
 
@@ -189,6 +190,21 @@ func (r *Reader) OffsetAfter(p *Part) int64 {
 		return -1
 	}
 	return int64(binary.BigEndian.Uint64(head))
+}
+
+// HighestOrder limits the order of the hits in a frame whose offsets may be too high, by the offset at which the log
+// goes on. No CRC covers a base offset. expected is the offset after the previous batch.
+func (r *Reader) HighestOrder(p *Part, expected int64) int64 {
+	base := p.Frame.Batch.BaseOffset
+	if p.Frame.Kind == segment.Legacy {
+		base = p.Frame.Legacy.Offset
+	}
+	if base > expected || p.Frame.Damage != nil {
+		if next := r.OffsetAfter(p); next > max(expected, 0) {
+			return next - 1
+		}
+	}
+	return math.MaxInt64
 }
 
 // Close ends the work and closes the files.
