@@ -71,7 +71,7 @@ func (s *scan) open(ctx context.Context, paths []string, q search.Query) (err er
 	for i := range files {
 		s.marker.Serve(ctx, &files[i])
 	}
-	s.logs = groupLogs(files)
+	s.logs = groupLogs(ctx, files)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package grep
 
 import (
 	"cmp"
+	"context"
 	"path"
 	"slices"
 	"strings"
@@ -26,6 +27,7 @@ type logCopy struct {
 	broker  *model.BrokerRef // nil if unknown
 	topicID string           // "" if unknown
 	aside   string           // why Kafka does not serve these files, such as ".deleted"; "" if it does
+	chain   int              // see chains
 	files   []dump.LogFile
 	names   map[string]bool // of the files
 	caveats search.Caveats  // of the files that were searched so far
@@ -42,8 +44,9 @@ func (l *log) caveats() (most search.Caveats) {
 }
 
 // groupLogs sorts files into logs and copies. The copies that Kafka serves come first.
-func groupLogs(files []dump.LogFile) (logs []*log) {
+func groupLogs(ctx context.Context, files []dump.LogFile) (logs []*log) {
 	byName := map[string]*log{}
+	known := chains{}
 	for _, f := range files {
 		name := logName(f)
 		l := byName[name]
@@ -56,7 +59,7 @@ func groupLogs(files []dump.LogFile) (logs []*log) {
 			byName[name] = l
 			logs = append(logs, l)
 		}
-		l.add(f)
+		l.add(f, known.of(ctx, f))
 	}
 	slices.SortStableFunc(logs, func(a, b *log) int {
 		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
@@ -80,7 +83,7 @@ func logName(f dump.LogFile) string {
 	return f.At.Partition
 }
 
-func (l *log) add(f dump.LogFile) {
+func (l *log) add(f dump.LogFile, chain int) {
 	dir := path.Dir(f.At.File)
 	if f.Dir != nil {
 		dir = cmp.Or(f.Dir.HostPath, dir) // Different arguments can be shown with the same path.
@@ -97,10 +100,13 @@ func (l *log) add(f dump.LogFile) {
 		aside = strings.TrimSpace("earlier copy " + aside)
 	}
 	aside = strings.TrimSpace(f.Evidence + " " + aside)
-	i := slices.IndexFunc(l.copies, func(c *logCopy) bool { return c.dir == dir && c.aside == aside && !c.names[f.Content.Name] })
+	i := slices.IndexFunc(l.copies, func(c *logCopy) bool {
+		isSameLog := c.dir == dir && c.aside == aside && c.chain == chain
+		return isSameLog && !c.names[f.Content.Name]
+	})
 	if i < 0 {
 		i = len(l.copies)
-		l.copies = append(l.copies, &logCopy{dir: dir, broker: f.Heading.Broker, topicID: f.At.TopicID, aside: aside, names: map[string]bool{}})
+		l.copies = append(l.copies, &logCopy{dir: dir, broker: f.Heading.Broker, topicID: f.At.TopicID, aside: aside, chain: chain, names: map[string]bool{}})
 	}
 	l.copies[i].names[f.Content.Name] = true
 	l.copies[i].files = append(l.copies[i].files, f)
