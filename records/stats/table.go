@@ -117,7 +117,11 @@ func (t *table) text(i uint32) []byte {
 	return t.pages[i/pageEntries].text[start:t.entry(i).end]
 }
 
-func (t *table) compareTexts(a, b uint32) int { return bytes.Compare(t.text(a), t.text(b)) }
+// compareTexts puts the shorter text first, so that whole numbers come in their order.
+func (t *table) compareTexts(a, b uint32) int {
+	x, y := t.text(a), t.text(b)
+	return cmp.Or(cmp.Compare(len(x), len(y)), bytes.Compare(x, y))
+}
 
 // compare puts the entry with more records first, and then the one with more bytes.
 func (t *table) compare(a, b uint32) int {

@@ -200,14 +200,14 @@ type Top struct {
 	Producer int64
 }
 
-// Tops returns the first keys and producers of a summary. Keys are left out if none repeats.
-func (st Style) Tops(s *stats.Summary, keys, producers int) (tops []Top) {
+// Tops returns the top keys and producers of a summary. Keys are left out if none repeats.
+func (st Style) Tops(s *stats.Summary) (tops []Top) {
 	if hasRepeatedKey(s) {
-		for _, k := range lists.Head(s.TopKeys, keys) {
+		for _, k := range lists.Head(s.TopKeys, st.rows(shownKeys)) {
 			tops = append(tops, Top{Count: k.Count, Label: "key " + st.key(s.Topic, k.Stored), Key: k.Stored})
 		}
 	}
-	for _, p := range lists.Head(s.TopProducers, producers) {
+	for _, p := range lists.Head(s.TopProducers, st.rows(shownProducers)) {
 		tops = append(tops, Top{Count: p.Count, Label: words.If(p.ID == -1, "no producer id", fmt.Sprint("producer ", p.ID)), Producer: p.ID})
 	}
 	return tops

@@ -47,7 +47,7 @@ func (st Style) rows(usual int) int {
 
 func (st Style) summaryLines(s *stats.Summary) []string {
 	t := countTable(TopsHeading)
-	for _, top := range st.Tops(s, st.rows(shownKeys), st.rows(shownProducers)) {
+	for _, top := range st.Tops(s) {
 		t.Rows = append(t.Rows, countRow(top.Count, s.Count, top.Label))
 	}
 	lines := slices.Concat(terminal.Wrap("", Name(s)+": "+Extent(&s.Sums)), Facts(s, words.Width()))
