@@ -38,7 +38,8 @@ func segmentRows(w *state.Session, list []segmentRow, known map[*logdir.Segment]
 		}
 		return max(f.Size-header, 0) / entry
 	}
-	times := ui.TextColumn("times", 0, func(i int) string { return period(facts[i].FirstMs, facts[i].LastMs) })
+	year := yearOfFiles(list)
+	times := ui.TextColumn("times", 0, func(i int) string { return period(facts[i].FirstMs, facts[i].LastMs, year) })
 	times.Unit = "(UTC)"
 	modified := modifiedColumn(list).Unless(isRemote, "")
 	return &ui.Rows{
@@ -133,11 +134,26 @@ func formats(c logseek.Contents) string {
 	return strings.Join(magics, ",") + words.Prefixed(" ", strings.Join(codecs, ","))
 }
 
-// period names the day of its end only if that is another one. A negative time is not known.
-func period(firstMs, lastMs int64) string {
+// yearOfFiles returns the year in which the newest file was written.
+func yearOfFiles(list []segmentRow) (year int) {
+	for _, x := range list {
+		if x.remote == nil {
+			year = max(year, x.file.ModTime.UTC().Year())
+		}
+	}
+	return year
+}
+
+// period names its year only if that is not the usual one, and the day of its end only if that is another one. A negative time
+// is not known.
+func period(firstMs, lastMs int64, usualYear int) string {
 	first := time.UnixMilli(firstMs).UTC()
 	last := time.UnixMilli(lastMs).UTC()
-	const withDay = "Jan 02 15:04:05"
+	day := "Jan 02"
+	if time.UnixMilli(max(firstMs, lastMs)).UTC().Year() != usualYear {
+		day = time.DateOnly
+	}
+	withDay := day + " 15:04:05"
 	switch {
 	case firstMs < 0 && lastMs < 0:
 		return ""
@@ -148,7 +164,7 @@ func period(firstMs, lastMs int64) string {
 	case first.Format(time.DateOnly) == last.Format(time.DateOnly):
 		return first.Format(withDay) + "–" + last.Format(time.TimeOnly)
 	case first.Year() == last.Year():
-		return first.Format("Jan 02 15:04") + "–" + last.Format("Jan 02 15:04")
+		return first.Format(day+" 15:04") + "–" + last.Format(strings.TrimPrefix(day, "2006-")+" 15:04")
 	}
 	return first.Format(time.DateOnly) + "–" + last.Format(time.DateOnly)
 }
