@@ -88,6 +88,17 @@ func checkCase(ctx context.Context, a *console.App, r *request.Request, c *logdi
 	if err := input.RefuseBundles(c, "--level records"); err != nil && level == page.LevelRecords {
 		return err
 	}
+	s, err := openCase(ctx, a, r, c, &r.Input, withChecks(opt, level, r, c))
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	defer s.noteDemoRetention()
+	return s.answer(ctx, shard.Question{Verb: "check", FailOn: o.failOn, Level: level})
+}
+
+// withChecks turns on the checks of a level. The browser uses it too, so that it has the same findings.
+func withChecks(opt incident.Options, level page.Level, r *request.Request, c *logdir.Case) incident.Options {
 	opt.Release = r.Kafka
 	opt.Files, opt.Tell = true, true
 	opt.Compare, opt.FilesOnly = level != page.LevelFiles, level == page.LevelFiles
@@ -95,13 +106,7 @@ func checkCase(ctx context.Context, a *console.App, r *request.Request, c *logdi
 	opt.Transactions = level != page.LevelFiles
 	opt.NowMs = time.Now().UnixMilli()
 	opt.RetentionAtMs = presentMs(c)
-	s, err := openCase(ctx, a, r, c, &r.Input, opt)
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	defer s.noteDemoRetention()
-	return s.answer(ctx, shard.Question{Verb: "check", FailOn: o.failOn, Level: level})
+	return opt
 }
 
 func checkOutput(s *session, q shard.Question) verbOutput {

@@ -37,7 +37,7 @@ var everydayFlags = map[string]string{
 	"kafsck report":          "out topic server-log acks known records",
 	"kafsck salvage":         "out topic partition prefer scan",
 	"kafsck stats":           "by topic partition times where lost full csv json",
-	"kafsck tui":             "topic partition schemas theme",
+	"kafsck tui":             "topic partition offsets times schemas theme",
 	"kafsck txns":            "topic partition state all json",
 	"kafsck usage":           "server-properties topic set move-to full json",
 }

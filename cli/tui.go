@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/signal"
 	"slices"
@@ -14,12 +15,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/console"
+	"kafsck/cli/dump"
 	"kafsck/cli/input"
 	"kafsck/cli/request"
 	"kafsck/incident"
 	"kafsck/internal/exit"
 	"kafsck/internal/parse"
 	"kafsck/logdir"
+	"kafsck/records/search"
 	"kafsck/report/page"
 	"kafsck/tui"
 	"kafsck/tui/state"
@@ -29,6 +32,21 @@ import (
 type tuiOptions struct {
 	theme   string
 	schemas browserSchemas
+	offsets dump.OffsetRange
+	times   dump.TimeRange
+}
+
+// beginningOf returns where a range begins, or its end if it is open at the beginning. It is nil if there is neither.
+func beginningOf(r search.Range) *int64 {
+	switch {
+	case !r.Given:
+		return nil
+	case r.First > math.MinInt64:
+		return &r.First
+	case r.Last < math.MaxInt64:
+		return &r.Last
+	}
+	return nil
 }
 
 func newTUICommand(a *console.App) *cobra.Command {
@@ -45,6 +63,7 @@ A single file that is no segment is shown as dump prints it.
 			"2  the inputs could not be opened"),
 		Example: `  kafsck tui copies/
   kafsck tui --topic 'orders*' copies/
+  kafsck tui --partition orders-3 --offsets 4711 copies/
   kafsck demo --tui                   the embedded incident`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runVerb(a, cmd, args, o, runTUI) },
@@ -53,6 +72,8 @@ A single file that is no segment is shown as dump prints it.
 	addJudgeFlags(cmd.Flags())
 	addKafkaFlag(cmd.Flags(), "the `RELEASE` of Kafka to assume for predictions, such as 3.9 or 2.8")
 	o.schemas.addFlags(cmd.Flags())
+	cmd.Flags().Var(&o.offsets, "offsets", "open the records at offset `N`, or where a range A..B begins")
+	cmd.Flags().Var(&o.times, "times", "open the records at a `TIME`, or where a range A..B begins: a date, a time, or seconds or milliseconds since 1970")
 	cmd.Flags().StringVar(&o.theme, "theme", "", "colours for a `BACKGROUND`: dark, light, or plain for none (default: by NO_COLOR and COLORFGBG, else dark)")
 	return cmd
 }
@@ -70,10 +91,14 @@ func runTUI(ctx context.Context, a *console.App, r *request.Request, o *tuiOptio
 	if err := o.schemas.load(ctx, a, r.Paths); err != nil {
 		return err
 	}
+	if err := o.times.FindDay(ctx, a, r.Paths, &r.Input); err != nil {
+		return err
+	}
 	// Discover stores the selection in its request. An export lists again while the analysis reads that, so it gets a copy.
 	var isListed atomic.Bool
 	return runBrowser(ctx, a, browse{
 		req: r, judge: opt, theme: parse.Word(o.theme), schemas: o.schemas,
+		place: state.Place{Offset: beginningOf(o.offsets.Range), TimeMs: beginningOf(o.times.Range)},
 		discover: func() (*logdir.Case, error) {
 			if isListed.Swap(true) {
 				return new(*r).Discover(silenced(a))
@@ -90,6 +115,7 @@ type browse struct {
 	theme    string
 	tour     []string
 	schemas  browserSchemas
+	place    state.Place
 	discover func() (*logdir.Case, error)
 }
 
@@ -117,6 +143,10 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	if b.theme != "" && b.theme != "dark" && b.theme != "light" && b.theme != "plain" {
 		return exit.Usagef("--theme %s: want dark, light or plain", b.theme)
 	}
+	files := b.loneFiles(a)
+	if files != nil && b.place != (state.Place{}) {
+		return exit.Usagef("--offsets and --times open a list of records, and %s has none", files.Name).Hint("give its directory, or use kafsck dump with the same flags")
+	}
 	input.OpenArchivesEarly(a, b.req.Paths)
 	a.Aftermath = "the browser was closed"
 	// Unlike other verbs, the browser is of no use without its terminal, even under nohup.
@@ -124,7 +154,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	defer stop()
 	err := tui.Run(ctx, tui.Options{
 		Open:    func(opening context.Context) (*state.Source, error) { return b.open(ctx, opening, a) },
-		Files:   b.loneFiles(a),
+		Files:   files,
 		Command: b.req.Command,
 		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.req.Paths, write) },
 		Export: func(ctx context.Context, name string, chosen state.Selection) (string, error) {
@@ -176,9 +206,8 @@ func (b browse) open(browsing, ctx context.Context, a *console.App) (*state.Sour
 		return nil, err
 	}
 	quiet := silenced(a)
-	opt := b.judge
-	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
-	opt.RetentionAtMs = presentMs(c)
+	opt := withChecks(b.judge, page.LevelBatches, b.req, c)
+	opt.Background = true
 	s, err := openCase(ctx, quiet, b.req, c, &b.req.Input, opt)
 	if err != nil {
 		return nil, err
@@ -194,7 +223,7 @@ func (b browse) open(browsing, ctx context.Context, a *console.App) (*state.Sour
 		Quick: true, Selects: b.req.Input.Selects, Commands: page.Commands(s.paths), Closing: s.scope.Closing, BeforeRepair: s.scope.BeforeRepair,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.req.Input.Selects),
 		Typed: s.paths.Typed, Close: closeAll, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
-		Named: namedDirectory(c, b.req.Paths), DirectoryOf: around.of,
+		Named: namedDirectory(c, b.req.Paths), DirectoryOf: around.of, Place: b.place,
 	}, nil
 }
 

@@ -29,7 +29,7 @@ func TestCountsMoveAsInLess(t *testing.T) {
 func TestRecordsOfTheNextPartition(t *testing.T) {
 	s := opened(t, 80, 24, fixture.Unpack(t, "busy/healthy-frozen"))
 	s.keys("p").sees("log end", "size").keys("esc")
-	s.text("/orders").keys("enter", "r", "r").sees("orders-0 on broker 3", "partition 1 of 12 (} next)")
+	s.text("/orders").keys("enter", "enter", "r").sees("orders-0 on broker 3", "partition 1 of 12 (} next)")
 	s.keys("{").sees("no further partition").keys("}", "}").sees("orders-2 on broker 1", "partition 3 of 12", "offset 0 of orders-2")
 	s.keys("{").sees("orders-1 on broker 5").keys("esc").sees("Topic orders")
 }

@@ -46,6 +46,10 @@ func (a *app) key(m tea.KeyMsg) {
 			a.openFullHelp()
 			return
 		}
+		if a.overlay.placeCommand != "" && key == "t" {
+			a.setClipboard(a.overlay.placeCommand, "text")
+			return
+		}
 		switch b, _ := findBinding(key, nil); b.Intent {
 		case openCopy:
 			a.setClipboard(a.overlay.copyText, "text")

@@ -107,7 +107,6 @@ func TestVerdictTakesTheRowsThatTheTopicsLeave(t *testing.T) {
 
 func TestOwnTopicsNameTheirSummary(t *testing.T) {
 	s := opened(t, 80, 24, fixture.Unpack(t, "busy/healthy-frozen"))
-	s.sees("U groups").keys("r").sees("press r again; U shows the groups")
-	s.keys("j").sees("U groups").keys("r").sees("OffsetCommit", "U groups").keys("U").sees("billing")
-	s.keys("O", "j", "r").sees("press r again; T shows the transactions")
+	s.sees("U groups").keys("r").sees("Topic __consumer_offsets", "OffsetCommit", "U groups").keys("U").sees("billing")
+	s.keys("O", "j", "r").sees("Topic __transaction_state", "T transactions")
 }

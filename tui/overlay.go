@@ -16,6 +16,8 @@ type overlay struct {
 	lines []string // not escaped
 	ui.Scroller
 	copyText string // what y copies
+	// placeCommand is what t copies, unless it is empty.
+	placeCommand string
 	// isHelp means that unindented lines are headings, and that q only closes it, as in less.
 	isHelp bool
 	// brief marks the short help, in which ? opens the full one.

@@ -260,6 +260,11 @@ func (a *app) showCommand(e *entry) {
 		return
 	}
 	a.overlay = &overlay{title: "Equivalent command", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}
+	if s, isPlaced := e.screen.(ui.Placed); isPlaced && s.PlaceCommand() != "" {
+		place := s.PlaceCommand()
+		a.overlay.lines = []string{c, "", "To open the browser at this record:", place, "", "y copies the first, t the second; any other key closes this"}
+		a.overlay.placeCommand = place
+	}
 }
 
 func crashOf(v any) ui.Crash {

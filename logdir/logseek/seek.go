@@ -19,6 +19,8 @@ type Log struct {
 	At       int               // index of the current segment
 	// ReadAhead lets long reads use a second core.
 	ReadAhead bool
+	// SeekBytes, unless it is 0, is how much a seek reads at once.
+	SeekBytes int
 	// Progress, if set, is called before a read of up to total bytes. The function that it returns
 	// is called with the size of each piece read.
 	Progress func(total int64) (add func(n int64))

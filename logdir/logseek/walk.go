@@ -1,6 +1,7 @@
 package logseek
 
 import (
+	"cmp"
 	"context"
 
 	"kafsck/segment"
@@ -20,7 +21,7 @@ func newWalker(f *File) *walker { return &walker{f: f, next: -1, epoch: -1} }
 // run of intact batches, only the last FramesBefore of them are visited. long selects a buffer
 // suited to a long read.
 func (w *walker) run(l Log, pos int64, long bool, skip func([]segment.SoundBatch) bool, each func(*Frame) bool) error {
-	opt := segment.ScanOptions{From: pos, NextOffset: w.next, BufferSize: 256 << 10}
+	opt := segment.ScanOptions{From: pos, NextOffset: w.next, BufferSize: cmp.Or(l.SeekBytes, 256<<10)}
 	if long {
 		opt.BufferSize, opt.ReadAhead = 0, l.ReadAhead
 	}

@@ -164,8 +164,17 @@ func LogOfFile(p *model.Partition, c *model.Copy, part *logdir.Partition, f *log
 // OpenRecords opens the records of a directory at their start, without waiting for any analysis. If the directory has
 // no segment, it opens the newest metadata snapshot. It reports whether there was anything to open. dir may be nil.
 func OpenRecords(dir *logdir.Partition, ctl ui.Control) bool {
+	l := MainLog(dir)
+	if l != nil {
+		ctl.Open(RecordsAt(l, -1))
+	}
+	return l != nil
+}
+
+// MainLog returns the log that OpenRecords opens, or nil. dir may be nil.
+func MainLog(dir *logdir.Partition) *Log {
 	if dir == nil {
-		return false
+		return nil
 	}
 	l := LiveLog(dir)
 	switch n := len(dir.Snapshots); {
@@ -175,10 +184,7 @@ func OpenRecords(dir *logdir.Partition, ctl ui.Control) bool {
 	case len(dir.Segments) > 0 && dir.Segments[0].Log != nil: // a .deleted file, for example
 		l = LogContaining(dir, dir.Segments[0].Log)
 	}
-	if l != nil {
-		ctl.Open(RecordsAt(l, -1))
-	}
-	return l != nil
+	return l
 }
 
 // MetadataKey binds r to the records of the metadata log.

@@ -79,7 +79,11 @@ func (s *partitionsScreen) selectedIsLost() bool {
 }
 
 func (s *partitionsScreen) Bindings() []ui.Binding {
-	return recordKeys(s.Scope().Topic, s.selectedIsLost(), s.missing.Recoverable.Ranges > 0, s.openRecords)
+	keys := recordKeys(s.Scope().Topic, s.selectedIsLost(), s.missing.Recoverable.Ranges > 0, s.openRecords)
+	if index := s.Partition(); index >= 0 {
+		keys = append(keys, recordlist.SummaryKey(s.w, s.w.ScopeOf(index)))
+	}
+	return keys
 }
 
 func (s *partitionsScreen) openRecords(ctl ui.Control) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/words"
 	"kafsck/tui/batches"
 	"kafsck/tui/recordlist"
@@ -21,6 +22,8 @@ type topicsScreen struct {
 	*ui.Table
 	w      *state.Session
 	topics []*state.Topic
+	// place is the one from the command line, until the user has chosen its topic.
+	place state.Place
 }
 
 // NewTopics returns the first screen.
@@ -65,14 +68,18 @@ func (s *topicsScreen) Bindings() []ui.Binding {
 	}
 	keys := []ui.Binding{{Keys: []string{"enter"}, Hint: "open", Help: "the partitions in the metadata", Route: state.MetadataBinding.Route}, batches.MetadataKey(s.w)}
 	if t := s.selected(); len(s.topics) > 0 {
-		keys = append(recordKeys(s.Scope().Topic, t != nil && t.Recoverable, s.w.Recoverable(), s.openRecords),
+		keys = append(recordKeys(s.Scope().Topic, t != nil && t.Recoverable && s.place == state.Place{}, s.w.Recoverable(), s.openRecords),
 			ui.Key("p", "all partitions", "the partitions of all topics", func(ctl ui.Control) { ctl.Push(NewPartitions(s.w, state.Everything)) }))
 	}
 	keys = append(keys, state.VerdictBinding.WithHint("verdict"))
 	if !slices.ContainsFunc(keys, func(b ui.Binding) bool { return b.Intent == state.GroupsBinding.Intent }) {
 		keys = append(keys, state.GroupsBinding.WithHint("groups"))
 	}
-	return append(keys, state.MetadataBinding.WithHint("metadata"))
+	keys = append(keys, state.MetadataBinding.WithHint("metadata"))
+	if s.selected() != nil {
+		keys = append(keys, recordlist.SummaryKey(s.w, s.Scope()))
+	}
+	return keys
 }
 
 // recordKeys returns the keys that lead from a topic or a partition to records.
@@ -100,7 +107,7 @@ func (s *topicsScreen) Start() ui.Task {
 func (s *topicsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	ctl.Run(s.w.Apply(v))
 	if _, opened := v.(*state.OpenedCase); opened {
-		batches.OpenRecords(s.w.SingleDirectory(), ctl)
+		s.openFirst(ctl)
 	}
 	ctl.Changed()
 	s.topics = s.w.Topics()
@@ -121,17 +128,33 @@ func (s *topicsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 func (s *topicsScreen) openRecords(ctl ui.Control) {
 	switch t := s.selected(); {
 	case t == nil:
-	case t.Recoverable:
+	case t.Recoverable && s.place == state.Place{}:
 		ctl.Push(recordlist.NewLost(s.w, s.Scope(), -1))
-	case len(t.Partitions) == 1:
-		s.w.OpenLeader(t.Worst, -1, ctl)
 	default:
-		ctl.Push(NewPartitions(s.w, s.Scope()))
-		text := "choose a partition, then press r again"
-		for _, b := range state.SummaryKeys(t.Name) {
-			text += "; " + b.Keys[0] + " shows the " + b.Hint
-		}
-		ctl.Notify("%s", text)
+		recordlist.OpenTopic(s.w, t, s.place, ctl)
+		s.place = state.Place{}
+	}
+}
+
+// openFirst opens the records at once if the inputs are one log, or if the user has given a place in one topic.
+func (s *topicsScreen) openFirst(ctl ui.Control) {
+	at := s.w.Source.Place
+	log := batches.MainLog(s.w.SingleDirectory())
+	topics := s.w.Topics()
+	if ofUsers := lists.Without(topics, func(t *state.Topic) bool { return verdict.IsInternal(t.Name) }); len(ofUsers) > 0 {
+		topics = ofUsers
+	}
+	switch {
+	case log != nil:
+		recordlist.OpenLog(s.w, log, at, ctl)
+	case at == state.Place{}:
+	case len(topics) == 1:
+		recordlist.OpenTopic(s.w, topics[0], at, ctl)
+	case len(topics) == 0:
+		ctl.Warn("no topic is among the inputs, so the place was not used")
+	default:
+		s.place = at
+		ctl.Notify("choose a topic; r opens it at the place that you gave")
 	}
 }
 

@@ -1,6 +1,7 @@
 package recordlist
 
 import (
+	"cmp"
 	"context"
 
 	"kafsck/incident/txns"
@@ -53,7 +54,7 @@ func lookUpOutcomes(rows []*row) ui.Task {
 		ui.Progress(ctx, "checking the records", 0, false)
 		var failed error
 		for _, r := range rows {
-			facts, err := r.decidingSource(ctx).lookUp(ctx, (*segment.Record)(r.record))
+			facts, err := cmp.Or(leadersAmong(ctx, r.holders), r.source).lookUp(ctx, (*segment.Record)(r.record))
 			if ctx.Err() != nil {
 				return outcomesFound{ui.ErrStopped}
 			}
@@ -71,14 +72,15 @@ func lookUpOutcomes(rows []*row) ui.Task {
 	}
 }
 
-// decidingSource returns the leader's log if a search has found the record there, because a follower may lack a marker.
-func (r *row) decidingSource(ctx context.Context) *source {
-	for _, s := range r.holders {
+// leadersAmong returns the leader's log if it is among those with a record, because a follower may lack a marker. Else it
+// returns nil.
+func leadersAmong(ctx context.Context, holders []*source) *source {
+	for _, s := range holders {
 		if p, c, err := s.analysed(ctx); err == nil && c == p.Ruling.LeaderCopy {
 			return s
 		}
 	}
-	return r.source
+	return nil
 }
 
 func (s *source) lookUp(ctx context.Context, r *segment.Record) (visibility.Facts, error) {

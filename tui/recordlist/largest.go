@@ -19,9 +19,7 @@ func largestKey(what string, open func() ui.Screen) ui.Binding {
 
 func (s *listScreen) largestKey() ui.Binding {
 	return largestKey("this list", func() ui.Screen {
-		in := s.area()
-		in.cursor = nil
-		return newSearch(s.session, s.scope, Query{largest: true}, in)
+		return newSearch(s.session, s.scope, Query{largest: true}, s.area().entire())
 	})
 }
 
@@ -36,16 +34,9 @@ func (s *searchScreen) largestKeys() []ui.Binding {
 		if s.area == nil {
 			return newSearch(s.session, s.scope, q, nil)
 		}
-		return newSearch(s.session, s.scope, q, &area{name: s.area.name, logs: s.area.logs})
+		return newSearch(s.session, s.scope, q, s.area.entire())
 	})
-	open := key.Do
-	key.Do = func(ctl ui.Control) {
-		if s.running {
-			s.Stop(ctl)
-		}
-		open(ctl)
-	}
-	return []ui.Binding{key}
+	return []ui.Binding{s.stoppingFirst(key)}
 }
 
 // largestOf returns the largest rows, the largest first. Among equal ones it prefers the earlier.

@@ -22,11 +22,14 @@ import (
 // windowRows bounds the rows in memory.
 const windowRows = 1500
 
-// listScreen scrolls through a replica or through lost ranges.
+// listScreen scrolls through a replica, through lost ranges, or through the partitions of a topic.
 type listScreen struct {
 	table
 	lost     bool // it lists the lost records of its scope
-	find     func() (sources, error)
+	isTopic  bool // it merges its sources by time
+	find     sourceFinder
+	about    topicLogs
+	merger   merger  // what a topic's logs have beyond the window
 	sources  sources // nil until they are found
 	first    target
 	siblings []int // the partitions of its topic, if it lists one replica
@@ -41,6 +44,11 @@ type listScreen struct {
 	typedOffset bool // the user has asked for the offset of the pending jump
 	fromResults bool // the results of lastSearch have opened the list
 }
+
+// sourceFinder finds the sources of a list. It may read files.
+type sourceFinder func(context.Context) (sources, topicLogs, error)
+
+func (s *listScreen) isOneLog() bool { return !s.lost && !s.isTopic }
 
 // NewReplica lists the records of one log, starting at a batch or an offset.
 func NewReplica(w *state.Session, r batches.RecordsRoute) ui.Screen { return newReplica(w, r) }
@@ -80,10 +88,10 @@ func newList(w *state.Session, scope state.Scope, with columns) *listScreen {
 	return s
 }
 
-// lostSources returns a function that finds the lost ranges of some partitions. It may read files.
-func lostSources(partitions []*partition) func() (sources, error) {
+// lostSources returns a function that finds the lost ranges of some partitions.
+func lostSources(partitions []*partition) sourceFinder {
 	partitions = slices.DeleteFunc(partitions, func(p *partition) bool { return len(p.lost) == 0 })
-	return func() (list sources, err error) {
+	return func(context.Context) (list sources, _ topicLogs, err error) {
 		dirs := directories(partitions)
 		for _, p := range partitions {
 			found, failed := p.lostSources(dirs[p])
@@ -95,7 +103,7 @@ func lostSources(partitions []*partition) func() (sources, error) {
 				s.survey = logmap.NewSurvey(s.log.Segments)
 			}
 		}
-		return list, err
+		return list, topicLogs{}, err
 	}
 }
 
@@ -104,6 +112,9 @@ func (s *listScreen) Title() string { return words.If(s.lost, "lost records", "r
 func (s *listScreen) Command() string {
 	if s.lost {
 		return s.session.Command("export", append([]string{"--lost"}, s.session.Flags(s.scope)...)...)
+	}
+	if s.isTopic {
+		return cmp.Or(s.dumpCommand(), s.session.Command("dump", append([]string{"--records"}, s.session.Flags(s.scope)...)...))
 	}
 	return cmp.Or(s.dumpCommand(), "kafsck dump --records "+s.session.Quoted(s.sources[0].paths()...))
 }
@@ -119,7 +130,12 @@ func (s *listScreen) Bindings() []ui.Binding {
 	batchKeys := ui.Pair(ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "", "to the previous batch", toBatch(false)))
 	// The status line has room only for the first keys.
 	first := slices.Concat(state.SummaryKeys(s.scope.Topic), s.truncatedKeys())
-	keys := slices.Concat(s.recordKeys(s.area()), s.sameKeyKeys(), s.eventKeys(), []ui.Binding{s.largestKey()}, batchKeys, s.partitionKeys())
+	wholeList := []ui.Binding{s.summaryKey(), s.largestKey()}
+	keys := slices.Concat(s.recordKeys(s.area()), s.sameKeyKeys(), s.eventKeys(), wholeList, batchKeys, s.partitionKeys(), s.topicKeys())
+	if s.isTopic { // It has no map, and the records of a batch need not follow each other.
+		first = append(first, s.topicKeys()[0], s.summaryKey())
+		keys = slices.Concat(s.recordKeys(s.area()), s.sameKeyKeys(), []ui.Binding{s.largestKey()})
+	}
 	keys = slices.Insert(keys, 1, ui.Key("c", "segments", "the segments of this log, at the current one", s.openSegments))
 	if slices.Contains(s.ColumnNames(), "transaction") {
 		keys = slices.Insert(keys, 2, s.markerKey())
@@ -127,6 +143,14 @@ func (s *listScreen) Bindings() []ui.Binding {
 		keys = append(keys, s.markerKey())
 	}
 	return slices.Concat(first, keys, []ui.Binding{s.enterKey()})
+}
+
+func (s *listScreen) summaryKey() ui.Binding {
+	key := summaryKey(func() subject { return subject{session: s.session, scope: s.scope, area: s.area()} })
+	if s.sources == nil && !s.opened {
+		key.Do = func(ctl ui.Control) { ctl.Notify("the list is not open yet") }
+	}
+	return key
 }
 
 func (s *listScreen) openSegments(ctl ui.Control) {
@@ -137,7 +161,7 @@ func (s *listScreen) openSegments(ctl ui.Control) {
 
 // Segments returns the list of the segments at the one that has the selected row, or nil if no log is shown.
 func (s *listScreen) Segments() ui.Screen {
-	source := s.mapped()
+	source := s.currentLog()
 	if source == nil {
 		return nil
 	}
@@ -154,28 +178,30 @@ func (s *listScreen) Start() ui.Task {
 	switch {
 	case s.lost && (s.sources == nil || len(s.marked) == 0 && r == nil):
 		s.sources, s.find = nil, lostSources(partitionsIn(s.session, s.scope))
+	case s.isTopic && s.sources == nil:
+		s.find = topicSources(partitionsIn(s.session, s.scope))
 	case r != nil && r.record != nil:
-		return s.open(r.source.index, target{logseek.Position.At(r.at.position), r.at.segment, r.record.Offset})
+		return s.open(r.source.index, r.target())
 	}
 	return s.open(-1, s.first)
 }
 
 // open returns the task that reads a new window. An index of -1 selects the source that has the target's offset, or
-// else the first source.
+// else the first source. In a topic, it stands for all sources.
 func (s *listScreen) open(index int, t target) ui.Task {
 	s.window.Reading, s.unread = true, nil
-	list, find := s.sources, s.find
+	list, about, find, open := s.sources, s.about, s.find, sources.open
+	if s.isTopic {
+		open = sources.openMerged
+	}
 	return func(ctx context.Context) any {
 		var err error
 		if list == nil {
-			list, err = find()
+			list, about, err = find(ctx)
 		}
-		if index < 0 {
-			index = max(slices.IndexFunc(list, func(s *source) bool { return t.offset < s.to }), 0)
-		}
-		o := list.open(ctx, index, t)
+		o := open(list, ctx, index, t)
 		o.err = cmp.Or(o.err, err)
-		return jumped{o, t}
+		return jumped{o, t, about}
 	}
 }
 
@@ -183,7 +209,8 @@ func (s *listScreen) open(index int, t target) ui.Task {
 type (
 	jumped struct {
 		opened
-		to target
+		to    target
+		about topicLogs
 	}
 	extended struct {
 		page
@@ -195,6 +222,7 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	switch v := v.(type) {
 	case jumped:
 		s.sources, s.opened, s.unread = v.sources, true, readError(v.err)
+		s.about, s.merger = v.about, v.merger
 		if s.window.Reset(v.rows, v.atStart, v.atEnd, 0); v.missed {
 			s.Select(len(v.rows), len(v.rows))
 		}
@@ -209,7 +237,7 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		s.typedOffset = false
 	case extended:
 		s.unread = readError(v.err)
-		s.window.Extend(v.rows, v.backwards, v.last)
+		s.addPage(v)
 		s.show(s.window.Items)
 	case explored:
 		v.log.shape.finishExploring(v)
@@ -228,6 +256,21 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	s.explore(ctl)
 	page, _ := v.(extended)
 	return s.extend(page.backwards)
+}
+
+// addPage extends the window. The logs of a topic must then learn which rows it has dropped at its other end.
+func (s *listScreen) addPage(p extended) {
+	old := s.window.Items
+	s.window.Extend(p.rows, p.backwards, p.last)
+	if p.merger == nil {
+		return
+	}
+	s.merger = p.merger
+	if dropped := len(old) + len(p.rows) - len(s.window.Items); p.backwards {
+		s.merger.forget(old[len(old)-dropped:], forwards)
+	} else {
+		s.merger.forget(old[:dropped], backwards)
+	}
 }
 
 // readError returns the error to show for a failed read. A cancelled read is reported as stopped by the user.
@@ -262,25 +305,23 @@ func (s *listScreen) moveBy(n int) ui.Task {
 // before the window are read only for a move upwards, which keeps opening a list cheap.
 func (s *listScreen) extend(upwards bool) ui.Task {
 	before, after := s.window.Lacks(s.Height)
+	before = before && (upwards || s.window.AtEnd && len(s.rows) < s.Height)
 	if !before && !after || s.unread != nil {
 		return nil
 	}
-	list, first, last := s.sources, s.rows[0], lists.Last(s.rows)
-	switch {
-	case before && (upwards || s.window.AtEnd && len(s.rows) < s.Height):
-		s.window.Reading = true
-		return func(ctx context.Context) any { return extended{list.before(ctx, first.source.index, first.at), true} }
-	case after:
-		s.window.Reading = true
-		return func(ctx context.Context) any {
-			from := last.at.next()
-			if last.at.nth < 0 { // the note on a bundle
-				from = place{position: 1}
-			}
-			return extended{list.after(ctx, last.source.index, from, nil), false}
+	s.window.Reading = true
+	list, merger, first, last := s.sources, s.merger, s.rows[0], lists.Last(s.rows)
+	return func(ctx context.Context) any {
+		switch {
+		case merger != nil && before:
+			return extended{merger.read(ctx, backwards), true}
+		case merger != nil:
+			return extended{merger.read(ctx, forwards), false}
+		case before:
+			return extended{list.before(ctx, first.source.index, first.at, fullPage), true}
 		}
+		return extended{list.after(ctx, last.source.index, last.placeAfter(), nil, fullPage), false}
 	}
-	return nil
 }
 
 func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
@@ -292,7 +333,7 @@ func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	case in == ui.Faults:
 		s.narrow(!s.narrowed)
 		if s.narrowed && !s.isMetadata() {
-			return s.jump(0, listStart, ctl)
+			return s.jump(-1, listStart, ctl)
 		}
 		ctl.Restart()
 		return s.Start()
@@ -303,9 +344,9 @@ func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	case moves:
 		return s.moveBy(by)
 	case in == ui.Top && !s.window.AtStart:
-		return s.jump(0, listStart, ctl)
+		return s.jump(-1, listStart, ctl)
 	case in == ui.Bottom && !s.window.AtEnd:
-		return s.jump(0, target{Target: logseek.End.At(0), offset: -1}, ctl)
+		return s.jump(-1, listEnd, ctl)
 	case in.Seeks():
 		return s.toFault(in.Direction(), ctl)
 	default:
@@ -314,7 +355,7 @@ func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	return s.extend(false)
 }
 
-func (s *listScreen) isMetadata() bool { return !s.lost && s.sources[0].decoder.IsMetadata() }
+func (s *listScreen) isMetadata() bool { return s.isOneLog() && s.sources[0].decoder.IsMetadata() }
 
 // narrow hides or shows routine records, from the next read on.
 func (s *listScreen) narrow(on bool) {
@@ -327,16 +368,19 @@ func (s *listScreen) narrow(on bool) {
 // toMatch goes to the next record of this list that the last search has found.
 func (s *listScreen) toMatch(step int, ctl ui.Control) ui.Task {
 	type match struct {
-		source int
-		offset int64
+		source         int
+		offset, timeMs int64
 	}
 	isAfter := func(a, b match) bool {
+		if s.isTopic && a.timeMs != b.timeMs {
+			return cmp.Compare(a.timeMs, b.timeMs) == step
+		}
 		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.offset, b.offset)) == step
 	}
-	here := match{s.selected().source.index, s.nearestRecord().Offset}
+	here := match{s.selected().source.index, s.nearestRecord().Offset, s.nearestRecord().Timestamp}
 	nearest := match{source: -1}
 	for _, hit := range s.lastSearch.rows { // The largest records are not in the order of the log.
-		m := match{slices.IndexFunc(s.sources, hit.isIn), hit.record.Offset}
+		m := match{slices.IndexFunc(s.sources, hit.isIn), hit.record.Offset, hit.record.Timestamp}
 		isNearer := nearest.source < 0 || isAfter(nearest, m)
 		if m.source >= 0 && isAfter(m, here) && isNearer {
 			nearest = m
@@ -398,6 +442,12 @@ func (s *listScreen) toFault(step int, ctl ui.Control) ui.Task {
 		return nil
 	}
 	isFault := func(i int) bool { return s.rows[i].level.Fault() || startsLoss(i) }
+	if s.isTopic {
+		if !s.Find(step, func(i int) bool { return s.rows[i].level.Fault() }) {
+			ctl.Notify("no fault nearby; z searches all of the topic for faults")
+		}
+		return s.extend(step < 0)
+	}
 	m := here.source.logMap()
 	event := -1
 	if !s.lost {
@@ -433,6 +483,9 @@ func (s *listScreen) jump(index int, t target, ctl ui.Control) ui.Task {
 }
 
 func (s *listScreen) Commands() []ui.Command {
+	if s.isTopic {
+		return s.topicCommands()
+	}
 	nearMs := s.nearestRecord().Timestamp
 	if s.lost {
 		return []ui.Command{
@@ -476,21 +529,22 @@ func (s *listScreen) goToLost(offset int64, ctl ui.Control) error {
 
 // area returns the logs of the list, for a search in them.
 func (s *listScreen) area() *area {
-	a := &area{logs: s.sources}
+	if s.isTopic {
+		return &area{name: s.session.Describe(s.scope), logs: s.sources, isTopic: true}
+	}
+	a := lostArea(s.session, s.scope, s.sources)
+	if !s.lost {
+		a = &area{name: s.sources[0].label(), logs: s.sources}
+	}
 	if s.Cursor > 0 || !s.window.AtStart { // at the top, a search includes the first record
 		a.cursor = s.selected()
-	}
-	if s.lost {
-		a.name = "the lost records of " + s.session.Describe(s.scope)
-	} else {
-		a.name = s.sources[0].label()
 	}
 	return a
 }
 
 // OpenSearch searches the list's own log if that belongs to no topic, and else its scope.
 func (s *listScreen) OpenSearch(q Query) ui.Screen {
-	if !s.lost && s.sources[0].partition == nil {
+	if s.isOneLog() && s.sources[0].partition == nil {
 		return s.search(q, s.area())
 	}
 	return s.search(q, nil)
@@ -505,6 +559,8 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 		if missing.Recoverable.Ranges < missing.Lost().Ranges {
 			text += " The inputs have only some of them."
 		}
+	} else if s.isTopic {
+		text = s.topicHeadline()
 	} else {
 		text += s.sources[0].log.OffsetsText() + s.partitionText()
 	}
@@ -518,11 +574,13 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 		return ui.Stack(head, st.Loading(s.unread, "Reading", w))
 	}
 	empty := "No copy among the inputs has these records."
-	if !s.lost {
+	if s.isTopic {
+		empty = "These logs have no records."
+	} else if !s.lost {
 		empty = s.sources[0].evidence().Remote.DescribeEmpty()
 	}
 	if s.narrowed && !s.lost {
-		empty = words.If(s.isMetadata(), "This log has no record but NO_OP.", "No record of this log has a fault.") + " Press z to show all."
+		empty = words.If(s.isMetadata(), "This log has no record but NO_OP.", "No record of this "+words.If(s.isTopic, "topic", "log")+" has a fault.") + " Press z to show all."
 	}
 	return s.view(s.withMap(head, w, h, st), words.If(s.unread != nil, "", empty), w, h, st)
 }

@@ -99,7 +99,7 @@ func scrollDown(t *testing.T, list sources) []*row {
 	rows, p := o.rows, o.page
 	for p.last = o.atEnd; !p.last && p.err == nil; rows = append(rows, p.rows...) {
 		last := rows[len(rows)-1]
-		p = list.after(t.Context(), last.source.index, last.at.next(), nil)
+		p = list.after(t.Context(), last.source.index, last.at.next(), nil, fullPage)
 	}
 	return recordsAmong(t, rows, p.err)
 }
@@ -108,7 +108,7 @@ func scrollUp(t *testing.T, list sources) []*row {
 	o := list.open(t.Context(), 0, target{Target: logseek.End.At(0), offset: -1})
 	rows, p := o.rows, o.page
 	for p.last = o.atStart; !p.last && p.err == nil; rows = append(p.rows, rows...) {
-		p = list.before(t.Context(), rows[0].source.index, rows[0].at)
+		p = list.before(t.Context(), rows[0].source.index, rows[0].at, fullPage)
 	}
 	return recordsAmong(t, rows, p.err)
 }
@@ -162,7 +162,7 @@ func TestLostListHasWhatTheVerdictCounts(t *testing.T) {
 	total := 0
 	for _, stage := range stages() {
 		w := analysed(t, stage)
-		list, err := lostSources(partitionsIn(w, state.Everything))()
+		list, _, err := lostSources(partitionsIn(w, state.Everything))(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

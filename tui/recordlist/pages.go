@@ -16,12 +16,22 @@ const (
 	keptBytes = 8 << 10
 )
 
+// pageSize is where a page ends.
+type pageSize struct {
+	rows  int
+	bytes int64
+}
+
+var fullPage = pageSize{pageRows, pageBytes}
+
 // page is consecutive rows of a list.
 type page struct {
 	rows []*row
 	// last means that the list has no more rows in the direction of reading.
 	last bool
 	err  error
+	// merger is what the logs of a topic have left after this page. It is nil for other lists.
+	merger merger
 }
 
 // sources are the parts of a list, in order.
@@ -29,20 +39,20 @@ type sources []*source
 
 // after reads a page of rows, starting at a place in one source. If wanted is set, the page starts with the first
 // record that wanted accepts, even if the source hides it.
-func (list sources) after(ctx context.Context, index int, from place, wanted func(*record.Record) bool) (p page) {
+func (list sources) after(ctx context.Context, index int, from place, wanted func(*record.Record) bool, size pageSize) (p page) {
 	var read int64
 	add := func(r *row) bool {
 		if len(p.rows) == 0 {
 			read = 0
 		}
 		// The size limit never ends a page inside a batch, because the next page would read that batch again.
-		if len(p.rows) == pageRows || read > pageBytes && r.at.nth == 0 {
+		if len(p.rows) == size.rows || read > size.bytes && r.at.nth == 0 {
 			return false
 		}
 		p.rows = append(p.rows, r)
 		return true
 	}
-	w := &walker{onRead: func(n int64) { read += n }}
+	w := &walker{bufferSize: size.bytes / 2, onRead: func(n int64) { read += n }}
 	w.gap = func(at place, g gap) bool { return add(gapRow(w.source, at, g)) }
 	w.record = func(at place, r *record.Record) bool {
 		if wanted == nil && w.source.hides(r) {
@@ -72,21 +82,30 @@ func (list sources) after(ctx context.Context, index int, from place, wanted fun
 
 // before reads the rows that precede a place in one source. A log can only be read forwards, so
 // it steps back and reads up to the place, with ever longer steps.
-func (list sources) before(ctx context.Context, index int, end place) (p page) {
-	w := &walker{}
+func (list sources) before(ctx context.Context, index int, end place, size pageSize) (p page) {
+	w := &walker{bufferSize: size.bytes / 2}
 	var found []*row
 	dropped := false
 	add := func(r *row) bool {
-		if found = append(found, r); len(found) == 2*pageRows {
-			found, dropped = slices.Delete(found, 0, pageRows), true
+		if found = append(found, r); len(found) == 2*size.rows {
+			found, dropped = slices.Delete(found, 0, size.rows), true
 		}
 		return true
 	}
 	w.gap = func(at place, g gap) bool { return at.compare(end) < 0 && add(gapRow(w.source, at, g)) }
 	w.record = func(at place, r *record.Record) bool {
-		return at.compare(end) < 0 && (w.source.hides(r) || add(recordRow(w.source, at, r, keptBytes)))
+		switch {
+		case at.compare(end) >= 0:
+			return false
+		case w.source.hides(r):
+			return true
+		case w.source.showsAll() && followersOf(at, r, end) >= size.rows: // It is not worth a row, which would be dropped.
+			found, dropped = nil, true
+			return true
+		}
+		return add(recordRow(w.source, at, r, keptBytes))
 	}
-	for distance := int64(pageBytes / 2); index >= 0; index, end = index-1, logEnd {
+	for distance := size.bytes / 2; index >= 0; index, end = index-1, logEnd {
 		w.source = list[index]
 		var first, from place
 		if first, p.err = w.source.start(ctx); p.err != nil {
@@ -104,13 +123,24 @@ func (list sources) before(ctx context.Context, index int, end place) (p page) {
 				return p
 			}
 			p.rows, end = append(found, p.rows...), from
-			if dropped || len(p.rows) >= pageRows/8 && !(atStart && index == 0) {
+			if dropped || len(p.rows) >= max(size.rows/8, 1) && !(atStart && index == 0) {
 				return p
 			}
 		}
 	}
 	p.last = true
 	return p
+}
+
+// followersOf returns how many records of an intact batch come after one and before end, or 0 if that is not certain.
+func followersOf(at place, r *record.Record, end place) int {
+	switch {
+	case at.batch() == end.batch():
+		return end.nth - at.nth - 1
+	case r.Legacy != nil || r.Frame.Damage != nil:
+		return 0
+	}
+	return int(r.Header().RecordCount) - at.nth - 1
 }
 
 // target is where a list opens.
@@ -121,8 +151,13 @@ type target struct {
 	offset int64
 }
 
-// listStart is the target of a list's first row.
-var listStart = target{offset: -1}
+// The targets of a list's first and last row.
+var (
+	listStart = target{offset: -1}
+	listEnd   = target{Target: logseek.End.At(0), offset: -1}
+)
+
+func timeTarget(ms int64) target { return target{Target: logseek.Time.At(ms), offset: -1} }
 
 func offsetTarget(offset int64) target {
 	return target{Target: logseek.Offset.At(offset), offset: offset}
@@ -130,10 +165,8 @@ func offsetTarget(offset int64) target {
 
 // accepts reports whether a record is the target's or comes after it.
 func (t target) accepts(r *record.Record) bool {
-	if t.Kind == logseek.Time {
-		return r.Timestamp >= t.N
-	}
-	return t.offset < 0 || r.Offset >= t.offset
+	isLateEnough := t.Kind != logseek.Time || r.Timestamp >= t.N
+	return isLateEnough && (t.offset < 0 || r.Offset >= t.offset)
 }
 
 // opened is the first page of a list.
@@ -146,12 +179,15 @@ type opened struct {
 	missed bool
 }
 
-// open reads the page at a target in one source.
+// open reads the page at a target in one source. For an index of -1, see listScreen.open.
 func (list sources) open(ctx context.Context, index int, t target) opened {
 	o := opened{sources: list}
 	if len(list) == 0 {
 		o.atStart, o.atEnd = true, true
 		return o
+	}
+	if index < 0 {
+		index = max(slices.IndexFunc(list, func(s *source) bool { return t.offset < s.to }), 0)
 	}
 	if t.Kind != logseek.End {
 		var from place
@@ -165,12 +201,12 @@ func (list sources) open(ctx context.Context, index int, t target) opened {
 		if o.err != nil {
 			return o
 		}
-		o.page = list.after(ctx, index, from, wanted)
+		o.page = list.after(ctx, index, from, wanted, fullPage)
 		if o.atStart, o.atEnd = t == listStart && index == 0, o.last; len(o.rows) > 0 || o.err != nil || o.atStart {
 			return o
 		}
 	}
-	o.page = list.before(ctx, len(list)-1, logEnd)
+	o.page = list.before(ctx, len(list)-1, logEnd, fullPage)
 	o.atStart, o.atEnd, o.missed = o.last, true, true
 	return o
 }

@@ -39,10 +39,7 @@ func (s *listScreen) toSibling(at, step int, ctl ui.Control) {
 	}
 	subject := &state.Subject{Session: s.session, Index: s.siblings[at]}
 	ctl.Run(subject.Load(func(p *model.Partition) ui.Task {
-		c := p.Ruling.LeaderCopy
-		if c == nil && len(p.Copies) > 0 {
-			c = p.Copies[0]
-		}
+		c := state.ShownCopy(p)
 		if !c.Readable() || len(c.Log.Segments) == 0 {
 			s.toSibling(at, step, ctl)
 			ctl.Warn("%s has no log that can be read", p.Name)

@@ -30,6 +30,8 @@ func (s *listScreen) percent() int64 {
 	switch r := s.selected(); {
 	case s.window.AtEnd && s.Cursor == len(s.rows)-1:
 		return 100
+	case s.isTopic:
+		before, total = s.merger.bytesBefore(s.rows[:s.Cursor+1])
 	case s.lost:
 		before, total = s.sources.offsetsBefore(r.source, s.nearestRecord().Offset)
 	default:
@@ -51,14 +53,21 @@ func (list sources) offsetsBefore(current *source, offset int64) (before, total 
 
 // bytesBefore counts the bytes of the log up to the row, and in all. The records of a batch get equal shares of it.
 func (r *row) bytesBefore() (before, total int64) {
-	for i, s := range r.source.log.Segments {
-		if i == r.at.segment {
-			before = total + r.at.position
-		}
-		total += max(s.Log.Size, 0)
-	}
+	before, total = r.source.bytesBefore(r.at)
 	if r.record != nil && r.record.Header().RecordCount > 0 {
 		before += r.record.Frame.Len * int64(r.at.nth) / int64(r.record.Header().RecordCount)
+	}
+	return before, total
+}
+
+// bytesBefore counts the bytes of the log up to the batch at a place, and in all.
+func (s *source) bytesBefore(at place) (before, total int64) {
+	before = at.position
+	for i, seg := range s.log.Segments {
+		if i < at.segment {
+			before += max(seg.Log.Size, 0)
+		}
+		total += max(seg.Log.Size, 0)
 	}
 	return before, total
 }
@@ -69,8 +78,8 @@ func (s *listScreen) StandsFor(opened ui.Screen) bool {
 	switch {
 	case !isList || other.first != listStart || other.lost != s.lost:
 		return false
-	case s.lost:
-		return other.scope == s.scope && other.round == s.round
+	case !s.isOneLog() || !other.isOneLog():
+		return other.isTopic == s.isTopic && other.scope == s.scope && other.round == s.round
 	}
 	return other.sources[0].id() == s.sources[0].id()
 }
@@ -96,11 +105,12 @@ func (s *listScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
 		}
 		return nil
 	}
-	_, total := s.selected().bytesBefore()
+	log := s.sources.largest() // The other partitions of a topic follow its time.
+	_, total := log.bytesBefore(place{})
 	rest := ui.Share(total, percent)
-	for i, seg := range s.sources[0].log.Segments {
+	for i, seg := range log.log.Segments {
 		if rest < seg.Log.Size {
-			return s.jump(0, target{logseek.Position.At(rest), i, -1}, ctl)
+			return s.jump(log.index, target{logseek.Position.At(rest), i, -1}, ctl)
 		}
 		rest -= max(seg.Log.Size, 0)
 	}

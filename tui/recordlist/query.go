@@ -30,6 +30,9 @@ type Query struct {
 	largest bool
 	// isOfColumns means that the condition was typed as comparisons of columns or fields.
 	isOfColumns bool
+	// byTime orders the matches as the list of a topic does.
+	byTime bool
+	only   narrowing
 }
 
 var errEmptyQuery = errors.New("type what to look for")
@@ -77,12 +80,14 @@ func WhereQuery(expression string) (Query, error) {
 	return Query{text: expression, condition: c}, nil
 }
 
-func (q Query) matchesAll() bool { return q.largest && q.text == "" }
+func (q Query) matchesAll() bool { return q.text == "" }
 func (q Query) isKey() bool      { return q.keys != nil }
 func (q Query) isText() bool     { return q.keys == nil && q.condition == nil }
 
 // phrase completes "3 records …".
-func (q Query) phrase() string {
+func (q Query) phrase() string { return strings.TrimPrefix(q.typedPhrase()+q.only.phrase(), " ") }
+
+func (q Query) typedPhrase() string {
 	switch {
 	case q.matchesAll():
 		return ""
@@ -97,16 +102,11 @@ func (q Query) phrase() string {
 // command returns the verb and the arguments that find the same records, if they have at least leastBytes.
 func (q Query) command(leastBytes int64) (verb string, args []string) {
 	size := words.When(leastBytes > 0, "recordBytes >= "+ui.Itoa(leastBytes))
-	dump := []string{"--records", "--full", "--where"}
-	switch {
-	case q.matchesAll():
-		return "dump", append(dump, cmp.Or(size, "recordBytes > 0"))
-	case q.isKey():
-		return "dump", append(dump, q.keyCondition()+words.Prefixed(" && ", size))
-	case !q.isText():
-		return "dump", append(dump, words.If(size == "", q.text, "("+q.text+") && "+size))
-	case size != "":
-		args = []string{"--where", size}
+	switch condition := q.asCondition(size); {
+	case q.matchesAll() || !q.isText():
+		return "dump", []string{"--records", "--full", "--where", cmp.Or(condition, "recordBytes > 0")}
+	case condition != "":
+		args = []string{"--where", condition}
 	}
 	if q.pattern != nil && ui.IgnoresCase(q.text) {
 		args = append(args, "-i")
@@ -124,6 +124,18 @@ func (q Query) command(leastBytes int64) (verb string, args []string) {
 	return "grep", append(args, q.text)
 }
 
+// asCondition returns all of the query but its text in the language of --where, with a further condition. Both may be "".
+func (q Query) asCondition(further string) string {
+	further = allOf(q.only.condition(), further)
+	switch {
+	case q.isKey():
+		return allOf(q.keyCondition(), further)
+	case q.condition != nil:
+		return allOf(words.If(further == "", q.text, "("+q.text+")"), further)
+	}
+	return further
+}
+
 // keyCondition returns the condition for the keys. The text as it was typed is one of them only if it stands for no other.
 func (q Query) keyCondition() string {
 	var keys []string
@@ -138,7 +150,7 @@ func (q Query) keyCondition() string {
 
 // forSearch returns the query in the form of package search.
 func (q Query) forSearch() search.Query {
-	return search.Query{Pattern: q.pattern, Keys: q.keys, Where: q.condition}
+	return search.Query{Pattern: q.pattern, Keys: q.keys, Where: cmp.Or(q.only.compiled, q.condition)}
 }
 
 // searchLog describes a source for a search. Kafka's own records also match by the line that the list shows for them.

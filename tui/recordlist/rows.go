@@ -25,6 +25,7 @@ type row struct {
 	valueStart      string // more of the value than its cell, unless complete is set
 	level           narrate.Level
 	lost, tombstone bool
+	isFailedRead    bool // the row of a merged list stands for that, and for no bytes
 
 	// holders are all logs in which a search found this record, source being the first.
 	holders []*source
@@ -39,6 +40,14 @@ type rowID struct {
 }
 
 func (r *row) id() rowID { return rowID{r.source, r.at} }
+
+// placeAfter returns where the rows after this one begin.
+func (r *row) placeAfter() place {
+	if r.at.nth < 0 { // the note on a bundle
+		return place{position: 1}
+	}
+	return r.at.next()
+}
 
 // precedes reports whether a row comes before a place in the same list.
 func (r *row) precedes(s *source, at place) bool {

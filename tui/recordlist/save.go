@@ -21,8 +21,11 @@ func (s *listScreen) SaveOffer() (state.SaveOffer, error) {
 	if len(s.marked) > 0 {
 		return s.offerMarked()
 	}
-	if r := s.selected(); s.lost || r != nil && r.lost {
+	if r := s.selected(); s.lost || r != nil && r.lost && !s.isTopic {
 		return s.session.OfferLost(s.scope)
+	}
+	if s.isTopic {
+		return s.offerTopic()
 	}
 	log := s.sources[0]
 	offer := state.SaveOffer{What: "all records of " + log.label(), FileName: state.FileName(log.at.Partition, "broker", log.broker)}
@@ -30,10 +33,27 @@ func (s *listScreen) SaveOffer() (state.SaveOffer, error) {
 		offer.Write = func(format string, w io.Writer) error { return writeTable(log, nil, format, w) }
 		return offer, nil
 	}
-	offer.Partitions = []string{log.partition.ref.Name}
-	offer.Ranges = []state.RecordRange{{Partition: log.partition.ref.Name, Log: log.id(), From: 0, To: math.MaxInt64}}
+	offer.Selection = s.sources.selection()
 	return offer, nil
 }
+
+func (s *listScreen) offerTopic() (state.SaveOffer, error) {
+	if len(s.sources) == 0 {
+		return state.SaveOffer{}, errNothingToSave
+	}
+	return state.SaveOffer{What: "all records of " + s.session.Describe(s.scope), FileName: state.FileName(s.scope.Topic), Selection: s.sources.selection()}, nil
+}
+
+// selection selects all records of some logs of partitions.
+func (list sources) selection() (all state.Selection) {
+	for _, log := range list {
+		all.Partitions = append(all.Partitions, log.partition.ref.Name)
+		all.Ranges = append(all.Ranges, state.RecordRange{Partition: log.partition.ref.Name, Log: log.id(), From: 0, To: math.MaxInt64})
+	}
+	return all
+}
+
+var errNothingToSave = errors.New("there are no records to save")
 
 // SaveOffer offers the marked records, or else all that were found.
 func (s *searchScreen) SaveOffer() (state.SaveOffer, error) {
@@ -41,7 +61,7 @@ func (s *searchScreen) SaveOffer() (state.SaveOffer, error) {
 		return s.offerMarked()
 	}
 	rows := s.rows
-	if s.query.largest {
+	if s.query.largest || s.query.byTime {
 		rows = inLogOrder(slices.Values(rows))
 	}
 	offer, err := offerRows(rows)
@@ -60,7 +80,7 @@ func (t *table) offerMarked() (state.SaveOffer, error) {
 // records, so that kafsck-restore accepts the file.
 func offerRows(rows []*row) (offer state.SaveOffer, err error) {
 	if len(rows) == 0 {
-		return offer, errors.New("there are no records to save")
+		return offer, errNothingToSave
 	}
 	if log := rows[0].source; log.partition == nil {
 		places := map[place]bool{}

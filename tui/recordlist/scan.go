@@ -13,7 +13,6 @@ import (
 	"kafsck/replica"
 	"kafsck/report/record"
 	"kafsck/segment"
-	"kafsck/tui/state"
 	"kafsck/tui/ui"
 )
 
@@ -36,13 +35,27 @@ type found struct {
 	unread   error // the first failed read
 }
 
+// doubts returns a sentence for each reason why a search that has read all it could may have missed records.
+func (f *found) doubts() (reasons []string) {
+	if f.gaps > 0 {
+		parts := words.Count(f.gaps, "damaged or missing part", "damaged or missing parts")
+		reasons = append(reasons, parts+" of the logs could not be searched"+words.If(f.gaps > 1, ", the first", ",")+" in "+f.firstGap+".")
+	}
+	if len(f.Untested) > 0 {
+		reasons = append(reasons, words.Records(f.Untested.Total())+" could not be searched, such as one with "+string(f.Untested[0].Cause)+".")
+	}
+	for _, note := range f.Notes("give --value-format schema and --schemas") {
+		reasons = append(reasons, note+".")
+	}
+	return reasons
+}
+
 // scan is a running search.
 type scan struct {
 	found
 	query    Query
 	prepared search.Query
 	engine   *search.Search
-	reader   *search.Reader
 	progress func(bytes int64)
 	emit     func(any) bool
 	due      func() bool
@@ -68,22 +81,14 @@ type content struct {
 func searchTask(q Query, logs sources, partitions []*partition) ui.Task {
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
 		s := &scan{query: q, prepared: q.forSearch(), emit: emit, due: ui.Throttle(), seed: maphash.MakeSeed()}
-		dirs, total := directories(partitions), int64(0)
-		for _, list := range dirs {
-			total += state.LogBytes(list...)
+		groups := s.begin(ctx, words.If(q.largest, "finding the largest", "searching"), logs, partitions)
+		reader := s.engine.Reader(ctx, 1)
+		defer reader.Close()
+		for _, c := range slices.Concat(groups...) {
+			s.plan(ctx, reader, c)
 		}
-		for _, log := range logs {
-			total += log.size()
-		}
-		s.progress = ui.Progress(ctx, words.If(q.largest, "finding the largest", "searching"), total, true)
-		s.engine = search.New(s.prepared)
-		s.reader = s.engine.Reader(ctx, 1)
-		defer s.reader.Close()
-		for _, log := range logs {
-			s.search(ctx, sources{log})
-		}
-		for _, copies := range s.plan(ctx, partitions, dirs) {
-			s.search(ctx, copies)
+		for _, copies := range groups {
+			s.search(ctx, reader, copies)
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -103,14 +108,14 @@ func (s *source) size() (n int64) {
 }
 
 // search reads the copies of one partition.
-func (s *scan) search(ctx context.Context, copies sources) {
+func (s *scan) search(ctx context.Context, reader *search.Reader, copies sources) {
 	s.seen = map[content]int{}
 	complete := true
 	for _, c := range copies {
 		if s.full || ctx.Err() != nil {
 			break
 		}
-		err := s.read(ctx, c)
+		err := s.read(ctx, reader, c, func(at place, p *search.Part, _ int64) bool { return s.addMatches(c, at, p) })
 		s.unread = cmp.Or(s.unread, err)
 		complete = complete && err == nil
 	}
@@ -125,6 +130,21 @@ func (s *scan) search(ctx context.Context, copies sources) {
 		}
 	}
 	s.rows, s.current = append(s.rows, hits...), nil
+}
+
+// addMatches keeps the matches in a frame, and reports whether there is room for more. It also delivers the hits so far.
+func (s *scan) addMatches(c *source, at place, p *search.Part) bool {
+	if s.changed && s.due() {
+		s.changed = false
+		s.emit(s.snapshot())
+	}
+	for nth, r := range p.Matches() {
+		at.nth = nth
+		if !s.add(c, at, (*record.Record)(r)) {
+			return false
+		}
+	}
+	return true
 }
 
 // add keeps a matching record, and reports whether there is room for more.
@@ -181,6 +201,8 @@ func (s *scan) snapshot() found {
 	f.rows = slices.Concat(s.rows, s.sorted())
 	if s.query.largest {
 		f.rows = largestOf(f.rows)
+	} else if s.query.byTime {
+		f.rows = mergedByTime(f.rows)
 	}
 	f.Untested = slices.Clone(s.Untested)
 	return f

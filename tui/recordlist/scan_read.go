@@ -3,32 +3,51 @@ package recordlist
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"kafsck/logdir"
 	"kafsck/records/search"
 	"kafsck/replica/visibility"
-	"kafsck/report/record"
 	"kafsck/segment"
+	"kafsck/tui/state"
+	"kafsck/tui/ui"
 )
 
-// plan returns the copies of each partition, and announces their files to the reader.
-func (s *scan) plan(ctx context.Context, partitions []*partition, dirs map[*partition][]*logdir.Partition) (all []sources) {
-	index := 0
+// begin prepares the search, and returns the logs that are copies of each other. Each of the given logs stands alone.
+func (s *scan) begin(ctx context.Context, label string, logs sources, partitions []*partition) (groups []sources) {
+	var total int64
+	for _, log := range logs {
+		total += log.size()
+		groups = append(groups, sources{log})
+	}
+	dirs, index := directories(partitions), 0
 	for _, p := range partitions {
+		total += state.LogBytes(dirs[p]...)
 		copies, err := p.sources(dirs[p])
 		s.unread = cmp.Or(s.unread, err)
 		for _, c := range copies {
 			c.index = index
 			index++
-			if !c.inBundle() {
-				s.reader.Plan(s.filesOf(ctx, c)...)
-			}
 		}
-		all = append(all, copies)
+		if len(copies) > 0 {
+			groups = append(groups, copies)
+		}
 	}
-	return all
+	s.progress = ui.Progress(ctx, label, total, true)
+	s.engine = search.New(s.prepared)
+	return groups
 }
+
+// plan announces the files of a source to a reader, unless only a range of them is read.
+func (s *scan) plan(ctx context.Context, reader *search.Reader, c *source) {
+	if !c.inBundle() && !c.bounded() {
+		reader.Plan(s.filesOf(ctx, c)...)
+	}
+}
+
+// taker receives a searched frame, and reports whether more are wanted. highest is as for search.Hit.Each.
+type taker func(at place, p *search.Part, highest int64) bool
 
 // briefOffsets is the length up to which a range, such as a lost one, is searched without reading ahead.
 const briefOffsets = 1000
@@ -52,11 +71,11 @@ func (s *scan) filesOf(ctx context.Context, c *source) (files []*search.File) {
 }
 
 // read searches one source.
-func (s *scan) read(ctx context.Context, c *source) error {
+func (s *scan) read(ctx context.Context, reader *search.Reader, c *source, take taker) error {
 	files := s.filesOf(ctx, c)
 	w := &walker{source: c}
 	if c.inBundle() {
-		return s.readBundle(ctx, w, files)
+		return s.readBundle(ctx, w, files, take)
 	}
 	from, err := c.start(ctx)
 	if err != nil {
@@ -66,7 +85,7 @@ func (s *scan) read(ctx context.Context, c *source) error {
 		if i == from.segment {
 			files[i].From = from.position
 		}
-		more, failed := s.readSegment(w, i, files[i])
+		more, failed := s.readSegment(reader, w, i, files[i], take)
 		err = cmp.Or(err, failed)
 		for _, bad := range logdir.BadSectors(slices.Values([]*logdir.File{files[i].Content})) {
 			err = cmp.Or[error](err, bad)
@@ -79,15 +98,24 @@ func (s *scan) read(ctx context.Context, c *source) error {
 }
 
 // readSegment searches a file, and reports whether the next one is wanted.
-func (s *scan) readSegment(w *walker, index int, file *search.File) (more bool, err error) {
+func (s *scan) readSegment(reader *search.Reader, w *walker, index int, file *search.File, take taker) (more bool, err error) {
 	gaps := search.NewGaps(file, func(g search.Gap) { s.addGap(w.source, g.Why) })
 	defer gaps.End()
-	for p, err := range s.reader.Parts(file) {
+	for p, err := range reader.Parts(file) {
 		if err != nil {
 			return true, err
 		}
+		expected := gaps.NextOffset()
 		gaps.Add(p)
-		if w.leftRange(p.Frame) || !s.addPart(w.source, place{index, p.Frame.Pos, 0}, p) {
+		if w.leftRange(p.Frame) {
+			return false, nil
+		}
+		s.count(p)
+		highest := int64(math.MaxInt64)
+		if len(p.Hits) > 0 {
+			highest = reader.HighestOrder(p, expected)
+		}
+		if !take(place{index, p.Frame.Pos, 0}, p, highest) {
 			return false, nil
 		}
 	}
@@ -95,36 +123,26 @@ func (s *scan) readSegment(w *walker, index int, file *search.File) (more bool, 
 }
 
 // readBundle searches the batches that a bundle has saved.
-func (s *scan) readBundle(ctx context.Context, w *walker, files []*search.File) error {
+func (s *scan) readBundle(ctx context.Context, w *walker, files []*search.File, take taker) error {
 	matcher := s.engine.Matcher()
 	return w.bundledFrames(ctx, place{}, func(at place, f *segment.Frame) bool {
 		p := matcher.Frame(&files[at.segment].Log, f)
 		if why := p.Fault(); why != "" {
 			s.addGap(w.source, why)
 		}
-		return s.addPart(w.source, at, p)
+		s.count(p)
+		return take(at, p, math.MaxInt64)
 	}, func(g gap) bool {
 		s.addGap(w.source, g.text)
 		return true
 	})
 }
 
-// addPart keeps the matches in a frame, and reports whether there is room for more. It also delivers the hits so far.
-func (s *scan) addPart(c *source, at place, p *search.Part) bool {
-	if s.changed && s.due() {
-		s.changed = false
-		s.emit(s.snapshot())
-	}
+// count adds a frame to the progress and to the account of the search.
+func (s *scan) count(p *search.Part) {
 	s.progress(p.Frame.Len)
 	s.searched += p.Searched
 	s.Merge(p.Doubts)
-	for nth, r := range p.Matches() {
-		at.nth = nth
-		if !s.add(c, at, (*record.Record)(r)) {
-			return false
-		}
-	}
-	return true
 }
 
 func (s *scan) addGap(c *source, why string) {

@@ -5,22 +5,11 @@ import (
 	"strings"
 
 	"kafsck/internal/lists"
-	"kafsck/internal/visible"
 	"kafsck/internal/words"
-	"kafsck/logdir/logseek"
-	"kafsck/tui/batches"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
 	"kafsck/verdict/narrate"
 )
-
-// area holds the logs of a list, so that they can be searched.
-type area struct {
-	name string
-	logs sources
-	// cursor is the row after which the first selected match lies, or nil.
-	cursor *row
-}
 
 // searchScreen lists the records that a query finds, as it finds them.
 type searchScreen struct {
@@ -45,6 +34,7 @@ func NewSearch(w *state.Session, scope state.Scope, q Query) ui.Screen {
 }
 
 func newSearch(w *state.Session, scope state.Scope, q Query, in *area) *searchScreen {
+	q.byTime = in != nil && in.isTopic
 	s := &searchScreen{query: q, area: in}
 	oneLog := in != nil && len(in.logs) <= 1
 	s.table = newTable(w, scope, columns{partition: !oneLog && len(w.Indexes(scope)) > 1, brokers: in == nil, size: q.largest})
@@ -74,6 +64,9 @@ func (s *searchScreen) Title() string {
 	if s.query.largest {
 		return "largest"
 	}
+	if s.query.only.compiled != nil {
+		return "narrowed"
+	}
 	return words.If(s.query.isKey(), "key "+s.query.text, "search")
 }
 
@@ -95,33 +88,36 @@ func (s *searchScreen) Command() string {
 		leastBytes = lists.Last(s.rows).record.Len
 	}
 	verb, args := q.command(leastBytes)
-	flags := slices.Concat(s.schemaFlags(), args)
-	if s.area == nil {
-		return s.session.Command(verb, append(flags, s.session.Flags(s.scope)...)...)
-	}
-	var paths []string
-	for _, log := range s.area.logs {
-		paths = lists.AppendNew(paths, log.paths()...)
-	}
-	return visible.Command(append([]string{"kafsck", verb}, flags...)...) + " " + s.session.Quoted(paths...)
+	return s.subject().commandOn(verb, args)
 }
+
+func (s *searchScreen) subject() subject { return subject{s.session, s.scope, s.query, s.area} }
 
 func (s *searchScreen) Bindings() (keys []ui.Binding) {
 	if wider, ok := s.wider(); ok {
-		hint := words.If(wider.Partition >= 0, "all replicas", words.If(wider.Topic != "", "whole topic", "all topics"))
-		keys = append(keys, ui.Key("a", hint, "search more widely: "+s.session.Describe(wider), func(ctl ui.Control) {
-			if s.running {
-				s.Stop(ctl)
-			}
+		hint := words.If(wider.Partition >= 0 || s.query.byTime, "all replicas", words.If(wider.Topic != "", "whole topic", "all topics"))
+		keys = append(keys, s.stoppingFirst(ui.Key("a", hint, "search more widely: "+s.session.Describe(wider), func(ctl ui.Control) {
 			ctl.Push(newSearch(s.session, wider, s.query, nil))
-		}))
+		})))
 	}
-	return append(slices.Concat(keys, s.recordKeys(s.area), s.largestKeys()), ui.Key("r", "in its log", "show this record in its log", s.onRow(func(r *row, ctl ui.Control) {
-		list := newReplica(s.session, batches.RecordsRoute{Log: r.source.log.AtSegment(r.at.segment), Target: logseek.Position.At(r.at.position), Offset: r.record.Offset})
+	return append(slices.Concat(keys, s.recordKeys(s.area), s.largestKeys(), []ui.Binding{s.stoppingFirst(summaryKey(s.subject))}), ui.Key("r", "in its log", "show this record in its log", s.onRow(func(r *row, ctl ui.Control) {
+		list := newReplica(s.session, r.route())
 		list.lastSearch = s
 		list.fromResults = true
 		ctl.Push(list)
 	})), s.enterKey())
+}
+
+// stoppingFirst returns a key that stops the search before it opens a screen, which reads the same logs.
+func (s *searchScreen) stoppingFirst(key ui.Binding) ui.Binding {
+	open := key.Do
+	key.Do = func(ctl ui.Control) {
+		if s.running {
+			s.Stop(ctl)
+		}
+		open(ctl)
+	}
+	return key
 }
 
 // wider returns the next larger scope: from a list to its partition, to the topic, to all topics.
@@ -219,13 +215,6 @@ func (s *searchScreen) GoToPercent(percent int64, ctl ui.Control) ui.Task {
 // Position adds the line of the record that is being read to the number of the match.
 func (s *searchScreen) Position() string { return s.preview.position() + s.Table.Position() }
 
-func (s *searchScreen) where() string {
-	if s.area != nil {
-		return s.area.name
-	}
-	return s.session.Describe(s.scope)
-}
-
 // incomplete says why the search may have missed records, or returns "".
 func (s *searchScreen) incomplete() string {
 	switch f := &s.found; {
@@ -242,16 +231,7 @@ func (s *searchScreen) incomplete() string {
 	if s.skipsEarlier {
 		reasons = append(reasons, "The matches before the cursor are too many to list.")
 	}
-	if f := &s.found; f.gaps > 0 {
-		parts := words.Count(f.gaps, "damaged or missing part", "damaged or missing parts")
-		reasons = append(reasons, parts+" of the logs could not be searched"+words.If(f.gaps > 1, ", the first", ",")+" in "+f.firstGap+".")
-	}
-	if untested := s.found.Untested; len(untested) > 0 {
-		reasons = append(reasons, words.Records(untested.Total())+" could not be searched, such as one with "+string(untested[0].Cause)+".")
-	}
-	for _, note := range s.found.Notes("give --value-format schema and --schemas") {
-		reasons = append(reasons, note+".")
-	}
+	reasons = append(reasons, s.found.doubts()...)
 	if s.session.Source.Closing != nil {
 		reasons = append(reasons, "Only the newest evidence was searched; kafsck grep also searches the earlier ones.")
 	}
@@ -263,7 +243,7 @@ func (s *searchScreen) View(w, h int, st *ui.Theme) string {
 	if n := len(s.rows); n > 0 {
 		count = words.If(s.query.largest, countLargest(n), words.Records(n))
 	}
-	text := count + words.Prefixed(" ", s.query.phrase()) + " in " + s.where() + words.If(s.running, " so far.", ".")
+	text := count + words.Prefixed(" ", s.query.phrase()) + " in " + s.subject().where() + words.If(s.running, " so far.", ".")
 	if s.found.done && len(s.rows) == 0 {
 		text += " Searched " + words.Records(s.found.searched-s.found.Untested.Total()) + "."
 	}
@@ -276,7 +256,7 @@ func (s *searchScreen) View(w, h int, st *ui.Theme) string {
 	}
 	empty := ""
 	if wider, ok := s.wider(); ok && !s.running && len(s.rows) == 0 {
-		empty = "Press a to search " + words.If(wider.Partition >= 0, "all replicas of ", "") + s.session.Describe(wider) + "."
+		empty = "Press a to search " + words.If(wider.Partition >= 0 || s.query.byTime, "all replicas of ", "") + s.session.Describe(wider) + "."
 	}
 	if s.query.isOfColumns && !s.running && len(s.rows) == 0 {
 		empty = strings.TrimSpace(empty + " To find what you typed as a text, use :search.")

@@ -49,9 +49,18 @@ type (
 	}
 )
 
-// mapped returns the source whose map is shown, or nil. In a list of lost records, it follows the cursor.
+// mapped returns the source whose map is shown, or nil. In a list of lost records, it follows the cursor. A topic has
+// none, because nearly every row would need another.
 func (s *listScreen) mapped() *source {
-	if !s.lost {
+	if s.isTopic {
+		return nil
+	}
+	return s.currentLog()
+}
+
+// currentLog returns the log of the list, or else that of the selected row, or nil.
+func (s *listScreen) currentLog() *source {
+	if s.isOneLog() {
 		return s.sources[0]
 	}
 	if r := s.selected(); r != nil {

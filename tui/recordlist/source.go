@@ -44,6 +44,8 @@ type sharedLog struct {
 	moment    string         // as Copy.Moment
 	lost      []replica.Span // the lost offsets that this log holds, merged
 
+	seekBytes int // as in logseek.Log
+
 	narrowed atomic.Bool // see hides
 	// survey notes what is read, for the map. It is nil unless a list shows this source. Tasks must not use shape.
 	survey *logmap.Survey
@@ -62,6 +64,7 @@ type partition struct {
 	index    int
 	ref      reader.Ref
 	lost     []state.LostRange
+	shown    *state.ShownLog // nil if the session has not analysed the partition yet
 	inc      *incident.Incident
 	decoders record.Decoders
 
@@ -77,6 +80,7 @@ func newPartition(w *state.Session, index int) *partition {
 	}
 	if summary := w.SummaryOf(index); summary != nil {
 		p.lost = summary.LostRanges
+		p.shown = &summary.Shown
 	}
 	return p
 }
@@ -188,6 +192,9 @@ func (s *source) hides(r *record.Record) bool {
 	return routine && (!s.decoder.IsMetadata() || record.IsNoOp(r))
 }
 
+// showsAll reports whether each record of the log gets a row.
+func (s *source) showsAll() bool { return !s.narrowed.Load() && !s.bounded() }
+
 func (s *source) covers(offset int64) bool {
 	return offset >= s.from && (offset < s.to || !s.bounded())
 }
@@ -221,20 +228,24 @@ var errNotAnalysed = errors.New("the analysis could not read this log")
 
 // analysed returns the log's partition and copy, analysing them on the first call.
 func (s *source) analysed(ctx context.Context) (*model.Partition, *model.Copy, error) {
-	p := s.partition
-	if p == nil {
+	if s.partition == nil {
 		return nil, nil, errNotAnalysed
 	}
+	p, err := s.partition.analysis(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if c := state.CopyNamed(p, s.id()); c != nil {
+		return p, c, nil
+	}
+	return nil, nil, errNotAnalysed
+}
+
+func (p *partition) analysis(ctx context.Context) (_ *model.Partition, err error) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
 	if p.analysed == nil {
-		var err error
-		if p.analysed, err = p.analyse(ctx); err != nil {
-			return nil, nil, err
-		}
+		p.analysed, err = p.analyse(ctx)
 	}
-	if c := state.CopyNamed(p.analysed, s.id()); c != nil {
-		return p.analysed, c, nil
-	}
-	return nil, nil, errNotAnalysed
+	return p.analysed, err
 }

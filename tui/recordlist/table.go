@@ -322,7 +322,7 @@ func (t *table) dumpCommand() string {
 	if r == nil {
 		return ""
 	}
-	command := slices.Concat([]string{"kafsck", "dump", "--records", "--full"}, t.schemaFlags())
+	command := slices.Concat([]string{"kafsck", "dump", "--records", "--full"}, t.session.SchemaFlags())
 	if r.record != nil {
 		f := r.record.Frame
 		command = append(command, "--positions", ui.Itoa(f.Pos)+".."+ui.Itoa(f.End()-1))
@@ -333,11 +333,4 @@ func (t *table) dumpCommand() string {
 		command = append(command, "--positions", ui.Itoa(r.at.position))
 	}
 	return visible.Command(append(command, t.session.Typed(r.file()))...)
-}
-
-func (t *table) schemaFlags() []string {
-	if t.session.Source == nil {
-		return nil
-	}
-	return t.session.Source.SchemaFlags
 }

@@ -45,6 +45,8 @@ type gap struct {
 // walker reads the records of a source in file order.
 type walker struct {
 	source *source
+	// bufferSize is how much is read at once. 0 means that of a full page.
+	bufferSize int64
 	// onRead, if set, receives the number of bytes read.
 	onRead func(n int64)
 	// record and gap return false to end the walk. The record is valid only during the call.
@@ -140,7 +142,7 @@ func (w *walker) filedFrames(ctx context.Context, from place, yield func(place, 
 			return err
 		}
 		file.OnRead = w.onRead
-		opt := segment.ScanOptions{From: position, NextOffset: segments[i].BaseOffset, BufferSize: 64 << 10}
+		opt := segment.ScanOptions{From: position, NextOffset: segments[i].BaseOffset, BufferSize: int(cmp.Or(w.bufferSize, pageBytes/2))}
 		more := true
 		for f, failed := range segment.Walk(file, file.Size, opt) {
 			if err = file.Wrap(failed); err != nil {
@@ -203,6 +205,7 @@ func (s *source) locate(ctx context.Context, inSegment int, t logseek.Target) (p
 		return place{}, nil
 	}
 	log := s.log.Log
+	log.SeekBytes = s.seekBytes
 	if log.At = inSegment; t.Kind == logseek.Offset {
 		log.At = log.SegmentOf(t.N)
 	}

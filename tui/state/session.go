@@ -86,6 +86,14 @@ func (w *Session) Command(verb string, extra ...string) string {
 	return w.commandLine(verb, extra...)
 }
 
+// SchemaFlags returns Source.SchemaFlags, or nil until the inputs are open.
+func (w *Session) SchemaFlags() []string {
+	if w.Source == nil {
+		return nil
+	}
+	return w.Source.SchemaFlags
+}
+
 // Typed is a shown path as the user would type it. Standard input remains "-".
 func (w *Session) Typed(shown string) string {
 	if w.Source == nil || w.Source.Typed == nil || shown == "-" {
@@ -258,6 +266,8 @@ type Source struct {
 	Named *logdir.Partition
 	// DirectoryOf, if set, lists the partition directory in which some named segments lie, or returns nil. It reads files.
 	DirectoryOf func(named *logdir.Partition) *logdir.Partition
+	// Place is where the first list of records opens.
+	Place Place
 	// Selects is the filter of --topic and --partition; nil selects all.
 	Selects func(topic string, partition int32) bool
 }

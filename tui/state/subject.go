@@ -146,7 +146,14 @@ func (a *Subject) OpenRecords(c *model.Copy, offset int64, ctl ui.Control) {
 }
 
 func open(r OffsetRoute, ctl ui.Control) {
-	switch c := r.Copy; {
+	if CanOpen(r.Copy, ctl) {
+		ctl.Open(r)
+	}
+}
+
+// CanOpen reports whether a copy has a log, and tells the user if not.
+func CanOpen(c *model.Copy, ctl ui.Control) bool {
+	switch {
 	case c == nil:
 		ctl.Warn("no copy among the inputs has these records")
 	case c.Err != nil:
@@ -154,19 +161,16 @@ func open(r OffsetRoute, ctl ui.Control) {
 	case c.Log == nil || len(c.Log.Segments) == 0:
 		ctl.Warn("this copy has no segments")
 	default:
-		ctl.Open(r)
+		return true
 	}
+	return false
 }
 
 // OpenLeader opens the records of a partition's leader, or else of its first copy.
 func (w *Session) OpenLeader(index int, offset int64, ctl ui.Control) {
 	subject := &Subject{Session: w, Index: index}
 	ctl.Run(subject.Load(func(p *model.Partition) ui.Task {
-		c := p.Ruling.LeaderCopy
-		if c == nil && len(p.Copies) > 0 {
-			c = p.Copies[0]
-		}
-		subject.OpenRecords(c, offset, ctl)
+		subject.OpenRecords(ShownCopy(p), offset, ctl)
 		return nil
 	}))
 }

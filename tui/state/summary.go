@@ -18,6 +18,7 @@ type Summary struct {
 	Class   verdict.Class
 	Cells   []BrokerCell // one for each broker with a copy
 	Leader  string       // not escaped; "" without a leader
+	Shown   ShownLog
 	Guess   bool
 	Judged  bool
 	Deleted bool  // its topic was deleted
@@ -68,7 +69,7 @@ type AnalysedPartition struct {
 func summarize(p *model.Partition, class verdict.Class) *Summary {
 	s := &Summary{
 		Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Guess: p.Ruling.Guess, Deleted: p.Ruling.Removed, To: -1,
-		Findings: len(p.Findings), LostRanges: lostRanges(p), Unread: UnreadBytes(p),
+		Findings: len(p.Findings), LostRanges: lostRanges(p), Unread: UnreadBytes(p), Shown: ShownLogOf(p),
 	}
 	if s.Findings > 0 {
 		s.Worst = max(s.Worst, narrate.LevelNote)

@@ -35,6 +35,8 @@ type (
 	}
 	// Commander has ":" commands of its own, besides the global ones.
 	Commander interface{ Commands() []Command }
+	// Placed gives the command that opens the browser at the selected record, or "".
+	Placed interface{ PlaceCommand() string }
 	// Copier provides the text for the clipboard, or "" if there is nothing to copy.
 	Copier interface {
 		CopyText(what CopyKind) (string, error)
