@@ -40,6 +40,10 @@ rm "$work"/noindex/broker-1/t-0/*.{index,timeindex}
 "$work/gen" -out "$work/indexed" -bytes $((sparse / 10)) -segments 10 -batch $((64 << 10)) -brokers 1 -sparse -indexed 12
 "$work/gen" -out "$work/epochs" -batch 0 -count 10000 -epochs -brokers 1
 "$work/gen" -out "$work/lost" -batch 0 -count 20000 -damage 10
+"$work/gen" -out "$work/wide" -bytes $((2 << 20)) -brokers 1
+for partition in $(seq 199); do
+	cp -al "$work/wide/broker-1/t-0" "$work/wide/broker-1/t-$partition"
+done
 ls -l "$work/many/broker-1/t-0" >"$work/listing"
 log=$work/large/broker-1/t-0/00000000000000000000.log
 end=$(sed -n 's/^t 0 //p' "$work/large/broker-1/replication-offset-checkpoint")
@@ -66,6 +70,7 @@ measure "key to frame, scanning" -runs 600 keys "$kafsck" "$work/sparse"
 measure "keys, 2,000 lost ranges" -runs "$key_runs" press "$kafsck" --leader t-0=1 "$work/lost"
 measure "keys, 10,000 epochs" -runs "$key_runs" press "$kafsck" "$work/epochs"
 measure "keys, many segments" -runs "$key_runs" press "$kafsck" "$work/many"
+measure "keys, 200 partitions" -runs "$key_runs" -data "first records" press "$kafsck" "$work/wide"
 measure "scrolled, MiB" scroll "$kafsck" "$work/sparse"
 measure "record list, KiB read" -runs "$runs" -end "$indexed_end" list "$kafsck" "$work/indexed"
 measure "search" -runs 5 search "$kafsck" "$work/large"
@@ -91,6 +96,7 @@ awk -F '\t' '
 		below("keys, 2,000 lost ranges", largest["keys, 2,000 lost ranges"], 50, "largest")
 		below("keys, 10,000 epochs", largest["keys, 10,000 epochs"], 50, "largest")
 		below("keys, many segments", largest["keys, many segments"], 50, "largest")
+		below("keys, 200 partitions", largest["keys, 200 partitions"], 50, "largest")
 		below("scrolled, MiB", largest["scrolled, MiB"], 256, "resident")
 		below("record list, KiB read", largest["record list, KiB read"], 1024, "largest")
 		above("search key, % of dump", 80)

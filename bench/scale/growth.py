@@ -25,7 +25,8 @@ IDLE_SECONDS, IDLE_POLLS = 0.04, 4
 # The commands run in this order, in one folder, so a later one can read what an earlier one wrote.
 TEXT = ["", "--quick", "check", "epochs", "diff", "loss", "history", "groups", "txns", "predict start", "predict leader", "usage", "ls"]
 JSON = ["--json", "epochs --json", "diff --json", "loss --json", "history --json", "groups --json", "txns --json"]
-RECORDS = ["grep .", "dump --records", "export --out all.jsonl", "export --out all.parquet", "export --out all.csv", "export --lost --out lost.jsonl"]
+RECORDS = ["grep .", "stats", "stats --by key --json",
+           "dump --records", "export --out all.jsonl", "export --out all.parquet", "export --out all.csv", "export --lost --out lost.jsonl"]
 FILES = ["--keep folder", "repair plan --out plan.json", "report --out report.html"]
 BROWSER = "tui"
 FEATURES = [f"{words} copies".strip() for words in [*TEXT, *JSON, *RECORDS, *FILES, BROWSER]] + ["collect copies/broker-2 --out 2.kafsck", "2.kafsck"]

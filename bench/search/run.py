@@ -18,6 +18,7 @@ TEXT = "chargeback"
 ALTERNATIVES = "(refund|chargeback)-[0-9]+"
 NO_LITERAL = "[a-z]{6}-[0-9]{5,6}[^0-9a-f]"
 FIELD = "value.customer.id == 17"
+DUMP_LOG = 'java -cp "$1/*" org.apache.kafka.tools.DumpLogSegments --print-data-log --files "$2" 2>/dev/null'
 MAX_MIB = 128
 MIN_SPEEDUP = 1.7
 PEER_BYTES = 280 << 20
@@ -173,6 +174,7 @@ class Benchmark:
     def cores(self) -> None:
         first, second = sorted(os.sched_getaffinity(0))[:2]
         commands = {f"grep, {codec}": self.ours("grep", TEXT, codec=codec) for codec in CODECS}
+        commands["stats, zstd"] = self.ours("stats", codec="zstd")
         commands["JSON field"] = self.ours("dump", "--where", FIELD)
         for name, command in commands.items():
             one, two = self.best(["taskset", "-c", str(first), *command], ["taskset", "-c", f"{first},{second}", *command])
@@ -185,20 +187,31 @@ class Benchmark:
         self.peak = max(self.peak, dump.mib)
         self.ratio("dump --json / export", dump.cpu, export.cpu, 1.2)
 
+    def stats(self) -> None:
+        for codec in CODECS:
+            ours, check = self.best(self.ours("stats", codec=codec), self.ours("check", "--level", "records", codec=codec))
+            self.ratio(f"stats / check, {codec}", ours.cpu, check.cpu, 2)
+        for field in "producerId", "key", "value.customer.city":
+            grouped, plain = self.best(self.ours("stats", "--by", field), self.ours("stats"))
+            self.ratio(f"--by {field} / stats", grouped.cpu, plain.cpu, None)
+
     def peers(self, libs: str) -> None:
         """Give the README's table: the CPU seconds of each program on the same files."""
-        pipeline = 'java -cp "$1/*" org.apache.kafka.tools.DumpLogSegments --print-data-log --files "$2" 2>/dev/null | grep -ac "$3"'
+        pipeline = DUMP_LOG + ' | grep -ac "$3"'
         for codec in "none", "zstd":
             ours, ripgrep = self.best(self.ours("grep", TEXT, codec=codec), ["rg", "-ac", TEXT, self.segment("none")])
             kafka = once(["sh", "-c", pipeline, "sh", libs, self.segment(codec), TEXT], True)
             if codec == "none":
                 self.ratio("grep / ripgrep", ours.cpu, ripgrep.cpu, None)
             self.ratio(f"grep / kafka-dump-log, {codec}", ours.cpu, kafka.cpu, None)
+        summing = DUMP_LOG + " | awk '$1 == \"|\" { n++; bytes += $7 + $9; keys[$15]++ } END { print n, bytes, length(keys) }'"
+        kafka = once(["sh", "-c", summing, "sh", libs, self.segment("none")], True)
+        self.ratio("stats / kafka-dump-log | awk", self.best(self.ours("stats"))[0].cpu, kafka.cpu, 0.05)
 
 
 def main() -> int:
     parts = {"searches": Benchmark.searches, "keys": Benchmark.keys, "ripgrep": Benchmark.ripgrep,
-             "browser": Benchmark.browser, "cores": Benchmark.cores, "json": Benchmark.json}
+             "browser": Benchmark.browser, "cores": Benchmark.cores, "json": Benchmark.json, "stats": Benchmark.stats}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary", metavar="KAFSCK_BINARY")
     parser.add_argument("--only", action="append", choices=parts, help="only this part (repeatable)")
