@@ -283,9 +283,17 @@ func TestStatsKeepsTextSafe(t *testing.T) {
 	}
 }
 
+func TestStatsFindsTheMarkersInAPipe(t *testing.T) {
+	log := logtest.Log(t, `batch records=2 pid=1 pepoch=0 seq=0 txn ; marker commit pid=1 pepoch=0
+		batch pid=1 pepoch=0 seq=2 txn ; marker abort pid=1 pepoch=0 ; batch records=4 pid=1 pepoch=0 seq=3 txn`)
+	if _, out, errs := kafsckReading(string(log), "stats", "-"); !strings.Contains(out, "2 records committed, 1 aborted, 0 open, 4 with an unknown outcome") {
+		t.Errorf("got %s%s", out, errs)
+	}
+}
+
 func TestStatsNamesDamage(t *testing.T) {
 	code, out, errs := kafsck("stats", logtest.Dir(t, "topic t-0 ; segment 0 ; batch records=2 ; batch ; damage batch=0 field=crc flip=1"))
-	if code != exit.Incomplete || !strings.Contains(out, "2 records of damaged batches") || !strings.Contains(errs, "the CRC does not match") {
+	if code != exit.Incomplete || !strings.HasPrefix(out, "INCOMPLETE") || !strings.Contains(out, "2 records of damaged batches") || !strings.Contains(errs, "the CRC does not match") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errs)
 	}
 }

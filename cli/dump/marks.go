@@ -19,6 +19,9 @@ import (
 // Marker finds out why consumers would not get a record. It reads nothing before the first record, and then only the cluster
 // metadata and parts of the partitions that have one.
 type Marker struct {
+	// NeedsOutcomes makes it look for the markers of transactions also in files that were given without their log.
+	NeedsOutcomes bool
+
 	inputs      *Inputs
 	incidents   map[*logdir.Case]*incident.Incident
 	logs        map[*logdir.Case]incident.NamedLogs
@@ -206,7 +209,7 @@ func (m *Marker) holderOf(ctx context.Context, file *LogFile) *holder {
 	found = m.holderInDirectory(ctx, file)
 	// Reading a file as a log of its own costs a second pass, so it is only for a selection that needs the outcomes.
 	isNamedAlone := file.listing == nil && (found == nil || found.isSetAside)
-	if isNamedAlone && m.judges != nil {
+	if isNamedAlone && (m.judges != nil || m.NeedsOutcomes) {
 		found = m.looseHolder(ctx, file)
 	}
 	m.holders[file] = found

@@ -63,6 +63,7 @@ func (s *scan) open(ctx context.Context, paths []string, q search.Query) (err er
 	}
 	s.inputs = dump.Inputs{App: a, Options: opt, Failed: s.failed}
 	s.marker = dump.NewMarker(&s.inputs, s.where)
+	s.marker.NeedsOutcomes = q.Measures
 	if q.GroupBy != nil && q.GroupBy.NeedsTransactions() {
 		s.marker.JudgeTransactions()
 	}

@@ -44,6 +44,7 @@ func Stats(ctx context.Context, a *console.App, paths []string, by *query.Groupi
 	}
 	s.totals.Matches = result.Total.Records
 	s.reportAbsent() // Every sum is a claim about all partitions.
+	s.conclude()
 	style := statistics.Style{Values: dumptext.ValueFormat(opt.Values), Schemas: s.schemas.Shown(), Full: opt.Full}
 	switch {
 	case s.json != nil:
@@ -51,9 +52,8 @@ func Stats(ctx context.Context, a *console.App, paths []string, by *query.Groupi
 	case opt.CSV:
 		err = style.WriteCSV(a.Output(), result)
 	default:
-		err = style.Print(a.Output(), result)
+		err = style.Print(a.Output(), result, a.Bits != 0)
 	}
-	s.conclude()
 	return errors.Join(err, s.finish())
 }
 

@@ -22,17 +22,21 @@ const (
 )
 
 // Print writes the groups if there are any, and else the summary of one topic, or a row for each of several.
-func (st Style) Print(w io.Writer, r *stats.Result) error {
+// isIncomplete means that some input could not be read.
+func (st Style) Print(w io.Writer, r *stats.Result, isIncomplete bool) error {
 	var lines []string
 	switch topics := r.WithRecords(); {
 	case len(topics) == 0:
-		lines = []string{"No records."}
+		lines = []string{words.If(isIncomplete, "No records were counted.", "No records.")}
 	case r.By != nil:
 		lines = st.groupLines(r, topics)
 	case len(topics) == 1:
 		lines = st.summaryLines(topics[0])
 	default:
 		lines = st.topicLines(r, topics)
+	}
+	if isIncomplete {
+		lines = append([]string{"INCOMPLETE Records may be missing from these counts; the messages say why."}, lines...)
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
 	return err
