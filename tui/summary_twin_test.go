@@ -9,8 +9,12 @@ import (
 )
 
 func TestSummaryIsThatOfStats(t *testing.T) {
-	dir := fixture.Unpack(t, "busy/incident")
-	for keys, flags := range map[string]string{"/ledger\n=": "--topic ledger", "/ledger\nr=": "--topic ledger --lost", "/state\n=": "--topic state"} {
+	for _, c := range [][3]string{
+		{"incident", "/ledger\n=", "--topic ledger"},
+		{"incident", "/ledger\nr=", "--topic ledger --lost"},
+		{"healthy-hot", "/=topic == \"state\"\n=", "--topic state"}, // It has overlapping segments.
+	} {
+		dir, keys, flags := fixture.Unpack(t, "busy/"+c[0]), c[1], c[2]
 		_, text := run(append(strings.Fields("stats "+flags), dir)...)
 		screen := strings.Join(strings.Fields(tui.Typed(t, dir, keys)), " ")
 		_, figures, _ := strings.Cut(text, ": ")

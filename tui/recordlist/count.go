@@ -6,8 +6,10 @@ import (
 	"iter"
 
 	"kafsck/internal/lists"
+	"kafsck/logdir"
 	"kafsck/records/search"
 	"kafsck/records/stats"
+	"kafsck/replica"
 	"kafsck/replica/visibility"
 	"kafsck/segment"
 	"kafsck/tui/ui"
@@ -29,6 +31,9 @@ func countTask(q Query, logs sources, partitions []*partition) ui.Task {
 		s := &scan{query: q, prepared: prepared}
 		groups := s.begin(ctx, "counting", logs, partitions)
 		lists.SortStableBy(groups, func(copies sources) string { return copies[0].log.Dir().Topic })
+		for i := range groups {
+			groups[i] = groups[i].ascending(ctx)
+		}
 		readers := s.readersFor(ctx, groups)
 		for _, r := range readers {
 			defer r.Close()
@@ -49,6 +54,24 @@ func countTask(q Query, logs sources, partitions []*partition) ui.Task {
 		s.done = true
 		return ui.Result(counted{counter.Finish(), s.found}, ctx.Err())
 	}
+}
+
+// ascending returns the copies with one more for each run of segments that overlaps others, so that their records are merged.
+func (list sources) ascending(ctx context.Context) (copies sources) {
+	for _, c := range list {
+		var runs [][]*logdir.Segment
+		if !c.bounded() {
+			runs = (&replica.Source{Partition: c.log.Dir(), State: c.state, Segments: c.log.Segments}).Ascending(ctx)
+		}
+		if len(runs) < 2 {
+			copies = append(copies, c)
+			continue
+		}
+		for _, segments := range runs {
+			copies = append(copies, &source{sharedLog: c.sharedLog, index: c.index, from: c.from, to: c.to, only: segments})
+		}
+	}
+	return copies
 }
 
 // readersFor returns a reader for the first copy of every log, one for the second, and so on.

@@ -82,6 +82,9 @@ func (s *scan) read(ctx context.Context, reader *search.Reader, c *source, take 
 		return err
 	}
 	for i := from.segment; i < len(files) && ctx.Err() == nil; i++ {
+		if c.only != nil && !slices.Contains(c.only, c.log.Segments[i]) {
+			continue
+		}
 		if i == from.segment {
 			files[i].From = from.position
 		}

@@ -31,6 +31,8 @@ type source struct {
 	*sharedLog
 	index    int // position in its list of sources
 	from, to int64
+	// only are the segments that a search reads, unless it is nil.
+	only []*logdir.Segment
 }
 
 // sharedLog is what the sources of one log have in common. A list can have thousands of them.

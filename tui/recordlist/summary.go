@@ -149,6 +149,8 @@ func summaryRows(topics []*stats.Summary, style statistics.Style) *ui.Rows {
 
 func (s *summaryScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch {
+	case len(s.topics) == 0:
+		return nil
 	case in.SwitchesPane():
 		s.factsFocused = !s.factsFocused && len(s.topics) == 1
 	case s.factsFocused && s.facts.Scroll(in):

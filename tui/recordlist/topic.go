@@ -70,13 +70,14 @@ func topicSources(partitions []*partition) sourceFinder {
 	}
 }
 
+// Waiting holds the keys back until the logs of a topic are known, because a search would find nothing without them.
+func (s *listScreen) Waiting() string {
+	return words.When(s.isTopic && !s.opened, "Opening "+s.session.Describe(s.scope))
+}
+
 // topicHeadline says which logs the list has.
 func (s *listScreen) topicHeadline() string {
-	text := words.Capital(s.session.Describe(s.scope))
-	if !s.opened {
-		return text
-	}
-	text += ": " + words.Partitions(len(s.sources)) + ", merged by time."
+	text := words.Capital(s.session.Describe(s.scope)) + ": " + words.Partitions(len(s.sources)) + ", merged by time."
 	if s.session.Missing(s.scope).Partitions > 0 {
 		text += " The leaders lack " + s.session.DescribeMissing(s.scope) + "."
 	}
