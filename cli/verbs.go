@@ -23,11 +23,11 @@ const otherCommands = "Other commands"
 func verbGroups() []verbGroup {
 	return []verbGroup{
 		{"Everyday commands", []newCommand{
-			newVerdictCommand, newEpochsCommand, newDiffCommand, newGrepCommand, newStatsCommand, newTUICommand, newRepairCommand, newRecoverCommand,
+			newVerdictCommand, newEpochsCommand, newDiffCommand, newGrepCommand, newTUICommand, newRepairCommand, newRecoverCommand,
 			newLossCommand, newHistoryCommand, newCollectCommand, newDumpCommand, newExportCommand,
 		}},
 		{otherCommands, []newCommand{
-			newReportCommand, newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newUsageCommand, newSalvageCommand, newPrestartCommand,
+			newReportCommand, newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newStatsCommand, newUsageCommand, newSalvageCommand, newPrestartCommand,
 			newManifestCommand, newMergeCommand, newExplainCommand, newDemoCommand, newCompletionCommand,
 		}},
 	}
