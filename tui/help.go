@@ -48,7 +48,7 @@ func (a *app) openHelp() {
 	if _, hasMap := findBinding(")", s.Bindings()); hasMap {
 		signs := logmap.BriefSigns()
 		half := len(signs)/2 + 1
-		lines = append(lines, "The map", "  "+strings.Join(signs[:half], "  "), "  "+strings.Join(signs[half:], "  "))
+		lines = append(lines, "Map:   "+strings.Join(signs[:half], "  "), "       "+strings.Join(signs[half:], "  "))
 	}
 	a.overlay = &overlay{title: "Help: press ? again for all keys, the signs, the commands and the filters", lines: lines, isHelp: true, brief: true}
 	a.overlay.copyText = strings.Join(a.overlay.lines, "\n")

@@ -172,6 +172,12 @@ func TestSummaryOfAList(t *testing.T) {
 	s.keys("esc", "enter").sees("100 records of producer 0 in the lost records")
 }
 
+func TestSummaryOfSeveralTopics(t *testing.T) {
+	s := opened(t, 80, 24, logtest.Dir(t, threePartitions+" ; topic u-0 ; segment 0 ; batch records=2"))
+	s.text(":search v1").keys("enter", "a", "=").sees("All topics", "4 records").seesRow(`u +1 `)
+	s.keys("j", "enter").sees(`Topic u, records with "v1": 1 record`)
+}
+
 func openedAt(t *testing.T, at state.Place, dir string) *sim {
 	return newSim(t, 80, 24, func(ctx context.Context) (*state.Source, error) {
 		source, err := openDir(dir)(ctx)

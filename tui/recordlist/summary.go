@@ -34,7 +34,7 @@ func SummaryKey(w *state.Session, scope state.Scope) ui.Binding {
 }
 
 func summaryKey(of func() subject) ui.Binding {
-	return ui.Key("=", "stats", "keys, producers and sizes, as kafsck stats sums them up", func(ctl ui.Control) { ctl.Push(newSummary(of())) })
+	return ui.Key("=", "stats", "top keys and other statistics, as kafsck stats prints them", func(ctl ui.Control) { ctl.Push(newSummary(of())) })
 }
 
 func newSummary(of subject) *summaryScreen {
@@ -75,7 +75,7 @@ func (s *summaryScreen) Bindings() []ui.Binding {
 		s.showsMore = !s.showsMore
 		ctl.Run(s.show())
 	})
-	return []ui.Binding{ui.Enter("its records", "only these records, those of this key or producer"), more}
+	return []ui.Binding{ui.Enter("its records", "list only these records, of this key or producer"), more}
 }
 
 func (s *summaryScreen) Start() ui.Task {
