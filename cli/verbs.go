@@ -27,7 +27,7 @@ func verbGroups() []verbGroup {
 			newLossCommand, newHistoryCommand, newCollectCommand, newDumpCommand, newExportCommand,
 		}},
 		{otherCommands, []newCommand{
-			newReportCommand, newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newUsageCommand, newSalvageCommand, newPrestartCommand,
+			newReportCommand, newGroupsCommand, newTxnsCommand, newPredictCommand, newCheckCommand, newLsCommand, newStatsCommand, newUsageCommand, newSalvageCommand, newPrestartCommand,
 			newManifestCommand, newMergeCommand, newExplainCommand, newDemoCommand, newCompletionCommand,
 		}},
 	}

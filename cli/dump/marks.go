@@ -19,6 +19,9 @@ import (
 // Marker finds out why consumers would not get a record. It reads nothing before the first record, and then only the cluster
 // metadata and parts of the partitions that have one.
 type Marker struct {
+	// NeedsOutcomes makes it look for the markers of transactions also in files that were given without their log.
+	NeedsOutcomes bool
+
 	inputs      *Inputs
 	incidents   map[*logdir.Case]*incident.Incident
 	logs        map[*logdir.Case]incident.NamedLogs
@@ -52,11 +55,14 @@ func NewMarker(in *Inputs, where *RecordFilter) *Marker {
 	m := &Marker{inputs: in, incidents: map[*logdir.Case]*incident.Incident{}, directories: map[*logdir.Case]map[input.PartitionID][]*logdir.Partition{}}
 	m.logs = map[*logdir.Case]incident.NamedLogs{}
 	if where.needsTransactions() || in.Options.Committed {
-		m.judges = map[*logdir.Case]*txns.TransactionJudge{}
+		m.JudgeTransactions()
 	}
 	m.begin(input.PartitionID{})
 	return m
 }
+
+// JudgeTransactions makes the Marker find each outcome as exactly as a condition on transactionState needs it.
+func (m *Marker) JudgeTransactions() { m.judges = map[*logdir.Case]*txns.TransactionJudge{} }
 
 // Serve lets a search of a file ask what became of a transaction there.
 func (m *Marker) Serve(ctx context.Context, file *LogFile) {
@@ -203,7 +209,7 @@ func (m *Marker) holderOf(ctx context.Context, file *LogFile) *holder {
 	found = m.holderInDirectory(ctx, file)
 	// Reading a file as a log of its own costs a second pass, so it is only for a selection that needs the outcomes.
 	isNamedAlone := file.listing == nil && (found == nil || found.isSetAside)
-	if isNamedAlone && m.judges != nil {
+	if isNamedAlone && (m.judges != nil || m.NeedsOutcomes) {
 		found = m.looseHolder(ctx, file)
 	}
 	m.holders[file] = found

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"iter"
+	"math"
 	"slices"
 	"sync"
 
@@ -36,6 +37,9 @@ type Search struct {
 // New prepares a search on as many cores as the budget allows.
 func New(q Query) *Search {
 	s := &Search{query: q, filter: q.filter(), chunkBytes: chunkBytes}
+	if q.Measures {
+		s.chunkBytes = measuredChunkBytes
+	}
 	s.workers = make(chan *worker, min(budget.Jobs(), budget.Scale(maxWorkers)))
 	for range cap(s.workers) {
 		m := s.newMatcher(maxDecompressed)
@@ -59,6 +63,9 @@ type File struct {
 	Found *Found
 	// IsBrief is set if the caller stops a few batches after From, so that any work ahead would be wasted.
 	IsBrief bool
+	// OnlyMeasures is set if the caller takes each part as a whole, and compares it with no other copy. The workers then need
+	// not keep the records.
+	OnlyMeasures bool
 
 	to int64 // unless it is 0, no chunk begins from this position on
 }
@@ -185,6 +192,21 @@ func (r *Reader) OffsetAfter(p *Part) int64 {
 	return int64(binary.BigEndian.Uint64(head))
 }
 
+// HighestOrder limits the order of the hits in a frame whose offsets may be too high, by the offset at which the log
+// goes on. No CRC covers a base offset. expected is the offset after the previous batch.
+func (r *Reader) HighestOrder(p *Part, expected int64) int64 {
+	base := p.Frame.Batch.BaseOffset
+	if p.Frame.Kind == segment.Legacy {
+		base = p.Frame.Legacy.Offset
+	}
+	if base > expected || p.Frame.Damage != nil {
+		if next := r.OffsetAfter(p); next > max(expected, 0) {
+			return next - 1
+		}
+	}
+	return math.MaxInt64
+}
+
 // Close ends the work and closes the files.
 func (r *Reader) Close() {
 	r.cancel()
@@ -297,6 +319,7 @@ func (r *Reader) startChunk(s *source) {
 		r.spare = r.spare[:n-1]
 		c.batches = old.batches[:0]
 		c.kept = old.kept[:0]
+		c.measures = old.measures.emptied()
 	}
 	s.next = c.to
 	r.chunks = append(r.chunks, c)
