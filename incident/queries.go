@@ -12,7 +12,6 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/predict"
 	"kafsck/incident/quorum"
-	"kafsck/incident/reader"
 	"kafsck/incident/topics"
 	"kafsck/incident/txns"
 	"kafsck/logdir"
@@ -117,11 +116,3 @@ func (inc *Incident) Findings() (out []finding.Finding) {
 
 // FullDisks lists the log directories that have run out of space.
 func (inc *Incident) FullDisks() []check.FullDisk { return inspect.FullDisks(inc.inputs()) }
-
-// VerifyAcks moves acks files that do not describe these logs to Errors. Call it before Partitions.
-func (inc *Incident) VerifyAcks(ctx context.Context) {
-	in := inc.inputs()
-	reader.VerifyAcks(in, ctx)
-	inc.Errors = append(inc.Errors, in.Errors...)
-	inc.Notes = append(inc.Notes, in.Notes...)
-}

@@ -2,6 +2,7 @@ package commitment
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -75,7 +76,9 @@ func (a Ack) Answer() Acked {
 type AckLog struct {
 	Name     string
 	Complete bool // nothing is missing from it
-	acks     map[string][]Ack
+	// IsUnmatched is set if no log has any of its records. It may then list only the missing ones, and covers no period.
+	IsUnmatched bool
+	acks        map[string][]Ack
 	// Skipped counts lines that are no acknowledgement.
 	Skipped int
 	// ByTime counts the acknowledgements that have a timestamp in place of a value.
@@ -93,6 +96,33 @@ func (l *AckLog) Of(partition string, from, to int64) []Ack {
 	lo, _ := slices.BinarySearchFunc(list, from, byOffset)
 	hi, _ := slices.BinarySearchFunc(list, to, byOffset)
 	return list[lo:hi]
+}
+
+// Distinct returns the acknowledgements of a partition by offset, with each record once.
+func (l *AckLog) Distinct(partition string) (list []Ack) {
+	type record struct {
+		offset int64
+		mark   Mark
+	}
+	isListed := map[record]bool{}
+	for _, a := range l.Of(partition, 0, math.MaxInt64) {
+		if r := (record{a.Offset, Mark{a.Value, a.TimeMs}}); !isListed[r] {
+			isListed[r] = true
+			list = append(list, a)
+		}
+	}
+	return list
+}
+
+// Records counts the acknowledged records of all partitions.
+func (l *AckLog) Records() int {
+	orders := map[int]bool{} // an alias has the same ones
+	for partition := range l.acks {
+		for _, a := range l.Distinct(partition) {
+			orders[a.Order] = true
+		}
+	}
+	return len(orders)
 }
 
 // FirstReuseAfter returns the Order of the first acknowledgement after the given one, in any partition, whose

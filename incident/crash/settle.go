@@ -164,7 +164,10 @@ func (j judge) lacksElectedHistory() bool {
 // acknowledged record that no log has is among the losses.
 func (j judge) acksCover(end *int64) bool {
 	acks := j.inputs.Options.Acks
-	if acks == nil || slices.Contains(model.InternalTopics, j.Topic) || j.Topic == model.RemoteLogTopic {
+	if acks == nil || acks.IsUnmatched {
+		return false
+	}
+	if slices.Contains(model.InternalTopics, j.Topic) || j.Topic == model.RemoteLogTopic {
 		return false // no producer sees the writes to Kafka's own topics
 	}
 	if j.Compacted() && !j.lossShownBy(commitment.AcksKind, nil) {

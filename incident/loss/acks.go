@@ -26,14 +26,10 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	if len(acks) == 0 {
 		return nil, nil
 	}
-	type id struct {
-		offset int64
-		mark   commitment.Mark
-	}
-	wanted := map[id]bool{}
+	wanted := map[ackedID]bool{}
 	last := start
 	for _, a := range acks {
-		wanted[id{a.Offset, a.Mark(j.comparable)}] = true
+		wanted[j.idOf(a)] = true
 		last = max(last, a.Offset)
 	}
 	// In a compacted log, a record that is gone may have been cleaned away. It is lost for certain only
@@ -49,7 +45,7 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 				return nil, err
 			}
 			for _, mark := range commitment.MarksOf(r.Value, r.Timestamp) {
-				delete(wanted, id{r.Offset, mark})
+				delete(wanted, ackedID{r.Offset, mark})
 			}
 			if c == leader && p.CompactedAt(r.Offset) {
 				reused[r.Offset] = true
@@ -60,7 +56,7 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	var firstHeld *commitment.Ack
 	var missing []commitment.Ack
 	for i, a := range acks {
-		if wanted[id{a.Offset, a.Mark(j.comparable)}] {
+		if wanted[j.idOf(a)] {
 			missing = append(missing, a)
 			continue
 		}
@@ -83,12 +79,13 @@ func (j *Finder) lookUpAcks(start int64) ([]model.Loss, error) {
 	var out []model.Loss
 	for _, a := range missing {
 		offset := a.Offset
-		k := id{offset, a.Mark(j.comparable)}
+		k := j.idOf(a)
 		mayBeCleaned := p.CompactedAt(offset) && !reused[offset] && offset < end
 		if !wanted[k] || mayBeCleaned {
 			continue
 		}
 		delete(wanted, k)
+		j.goneAcks[k] = true
 		acked := a.Answer()
 		var proof []commitment.Evidence
 		if a.All {

@@ -362,11 +362,12 @@ type Finder struct {
 	tieredRuns []tieredRun
 	tieredOnce bool
 	byProducer map[int64][]topics.LoggedTransaction
+	goneAcks   map[ackedID]bool // the acknowledgements that have counted as losses
 }
 
 // NewFinder returns a Finder for a partition whose replicas have been compared.
 func NewFinder(ctx context.Context, source *topics.Source, ignored *IgnoredEvidence, p *model.Partition) *Finder {
-	return &Finder{ctx: ctx, inc: source.Inputs, Source: source, ignored: ignored, p: p}
+	return &Finder{ctx: ctx, inc: source.Inputs, Source: source, ignored: ignored, p: p, goneAcks: map[ackedID]bool{}}
 }
 
 // notChecked records that evidence about the partition did not fit in the memory budget.

@@ -109,6 +109,8 @@ type Options struct {
 	CountsPartial bool
 	// CountsKeys sets Loss.Keys. It needs Compare.
 	CountsKeys bool
+	// AnswersAcks sets Partition.Acked. It needs Compare.
+	AnswersAcks bool
 	// FilesOnly checks only file names, sizes and small files, and compares nothing. Of the .log files it reads
 	// only the few bytes that a starting broker reads to find the log end.
 	FilesOnly bool

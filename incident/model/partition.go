@@ -159,6 +159,8 @@ type Partition struct {
 	Remote RemoteList
 	// Remains is nil unless records that Kafka has removed can still be saved.
 	Remains *Remains
+	// Acked has the records that the acks files list, by offset. It needs Options.AnswersAcks.
+	Acked []AckedRecord `cbor:",omitempty"`
 	// Retried counts the truncated records that their producer wrote again at another offset or time.
 	Retried int64
 	// Stall is nil unless the leader holds records back from consumers.

@@ -26,6 +26,11 @@ type ackSample struct {
 	first       string // where the first difference is
 	// hasOtherClock is set if a timestamp is slightly off between two that match. No election explains that.
 	hasOtherClock bool
+	// nearMisses counts the differences in which the file has the start of the value, or a slightly later time.
+	nearMisses int
+	mismatches map[string][]mismatch // by partition
+	// hasLog is set if the inputs have a log of one of its partitions. Otherwise nothing could match it.
+	hasLog bool
 }
 
 // sampleSize is the number of matching values after which a file is accepted.
@@ -35,7 +40,7 @@ func (s *ackSample) cleared() bool { return s.same >= sampleSize && s.same > s.u
 
 // VerifyAcks moves the acks files that do not describe these logs from the evidence to Errors.
 // Each of their lines would otherwise count as a lost record, or as nothing. Call it before Partitions.
-func VerifyAcks(inc *model.Inputs, ctx context.Context) {
+func VerifyAcks(inc *model.Inputs, ctx context.Context, losses LossesWithoutAcks) {
 	if inc.Options.Acks == nil {
 		return
 	}
@@ -50,6 +55,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 	for _, s := range samples {
 		var err error
 		isContradicted := s.hasOtherClock || s.unexplained > s.same || (s.different > 0 && !anyMatch)
+		isContradicted = isContradicted && !s.listsLostRecords(losses)
 		switch partitions := s.file.Partitions(); {
 		case len(partitions) == 0:
 			err = errors.New(`this acks file has no acknowledgement with an "offset"; each line needs topic, partition, offset, and timestamp or value`)
@@ -68,6 +74,14 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 	if len(usable) < len(samples) {
 		inc.Options.Acks = commitment.JoinAcks(usable, false)
 	}
+	if log := inc.Options.Acks; log != nil && !anyMatch && slices.ContainsFunc(samples, func(s *ackSample) bool { return s.hasLog }) {
+		if log.Complete {
+			inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteAcks, Paths: []string{log.Name},
+				Text: "--acks-complete was not used, because no record in these logs matches " + log.Name})
+		}
+		log.Complete = false
+		log.IsUnmatched = true
+	}
 	if log := inc.Options.Acks; log != nil && log.ByTime > 0 {
 		inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteAcks, Paths: []string{log.Name},
 			Text: "the acknowledgements in " + log.Name + " are matched by offset and timestamp. Another timestamp proves that a record was replaced, but a replacement with the same millisecond goes unseen"})
@@ -77,7 +91,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 // sampleAcks reads logs until every file is accepted. For a correct file, one log is enough.
 func sampleAcks(inc *model.Inputs, ctx context.Context) (samples []*ackSample) {
 	for _, f := range inc.Options.Acks.Files() {
-		samples = append(samples, &ackSample{file: f})
+		samples = append(samples, &ackSample{file: f, mismatches: map[string][]mismatch{}})
 	}
 	for p := range inc.Case.AllPartitions() {
 		open := lists.Without(samples, func(s *ackSample) bool {
@@ -99,6 +113,7 @@ func sampleAcks(inc *model.Inputs, ctx context.Context) (samples []*ackSample) {
 }
 
 func (s *ackSample) compare(partition string, log *replica.Log) {
+	s.hasLog = true
 	acks := s.file.Of(partition, log.LogStartOffset, log.LogEndOffset)
 	if len(acks) == 0 {
 		return
@@ -121,7 +136,9 @@ func (s *ackSample) compare(partition string, log *replica.Log) {
 			isOff = false
 		default:
 			late := here[0].TimeMs - r.Timestamp
-			isOff = isOff || (here[0].TimeMs != 0 && 0 < late && late < nearMs)
+			isLate := here[0].TimeMs != 0 && 0 < late && late < nearMs
+			isOff = isOff || isLate
+			lists.AppendAt(s.mismatches, partition, mismatch{r.Offset, log.Epochs().At(r.Offset)})
 			if s.different++; s.first == "" {
 				s.first = fmt.Sprintf("%s, offset %d", partition, r.Offset)
 			}
@@ -130,6 +147,7 @@ func (s *ackSample) compare(partition string, log *replica.Log) {
 			if firstEpoch || isCut {
 				s.unexplained++
 			}
+			s.nearMisses += model.BoolToInt(isCut || isLate)
 		}
 	}
 }
