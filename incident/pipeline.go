@@ -132,6 +132,7 @@ func (inc *Incident) conclude(ctx context.Context, p *model.Partition, ready boo
 	}
 	asked.Report(opt, p)
 	loss.NoteAtRisk(p)
+	succeeded(p, losses.AnswerAcks())
 }
 
 // CompareReplicas sets the Divergences of a partition that was judged without Options.Compare. The error is a failed read.
