@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/exit"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/report/page"
 	"kafsck/verdict"
 	"kafsck/verdict/runbook"
 )
@@ -119,7 +120,20 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	if err := s.judgeLater(ctx, &x); err != nil {
 		return err
 	}
+	if x.hasStepLines && x.question != nil && !x.advisesStart { // the start is the subject of such a verb
+		s.showShortWay(x.question().Verb)
+	}
 	return finishError(ctx, print())
+}
+
+// showsShortWay reports whether a text may give one command in place of the steps that it takes.
+func (s *session) showsShortWay() bool { return !s.app.JSON && !s.req.Full && s.app.TakeSteps == nil }
+
+// showShortWay shortens the steps of a verb that has found nothing.
+func (s *session) showShortWay(verb string) {
+	if s.showsShortWay() && s.scope.Answer != nil && s.app.Bits == 0 {
+		s.scope.Answer = runbook.WithShortWay(s.scope.Answer, page.Commands(s.paths), verb)
+	}
 }
 
 func (s *session) beginJSON(verb string) *report.JSON {

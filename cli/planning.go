@@ -87,6 +87,9 @@ func (p *planning) print(ctx context.Context, verb string, lines func(*report.JS
 // printPlan writes a repair plan and its steps. The plan's file must exist by now, so that no step takes its name.
 func (p *planning) printPlan(ctx context.Context, t *repairs.RepairPlan) error {
 	answer := p.s.decide(t.Question())
+	if len(t.Plan.Actions) == 0 {
+		p.s.showShortWay("repair plan")
+	}
 	return p.print(ctx, "repair plan", func(j *report.JSON) {
 		j.RepairPlan(t.Plan)
 		j.Steps(answer.Steps)

@@ -238,6 +238,7 @@ func (x *pathRepair) repair(ctx context.Context, dirs []string, alone bool) erro
 	}
 	s.scope.Answer = &runbook.Answer{Case: state.Case} // the steps depend on what this run goes on to do
 	guide := &runbook.InPlace{State: runbook.With(state, t.Question()), Repeat: x.repeat, IsStatedDown: x.req.Stated.Last(statement.Down) != ""}
+	guide.LogDirs = x.target.LogDirs
 	guide.AssumesRunning = x.plan.leavesNodeAsItIs
 	guide.NamesEpochFiles = x.target.EpochFiles
 	quickly := append([]string{"--" + quickFlag}, x.statedForAllLogs().Words()...)
@@ -374,6 +375,9 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 	list = runbook.WithWarningAsText(list)
 	if a.Bits == 0 && runbook.LeavesDoubt(list) {
 		a.Fail(exit.Incomplete)
+	}
+	if work.s.showsShortWay() {
+		list = guide.ShortWay(list)
 	}
 	return x.print(ctx, work, p, guide.Done, words.When(len(p.Actions) > 0, words.If(x.kept == nil, "Nothing was changed.", "No log was changed.")), list)
 }

@@ -178,9 +178,15 @@ func (r *runbook) keepEnds(b model.BrokerRef, _ decision.Condition) *steps.Step 
 	return r.addPrestart(b, fmt.Sprintf("Go on if it prints %q.", AllKept))
 }
 
-// explainOwnDirs returns the meaning of the placeholder that ownDirs returns, or "" if it returns paths.
+// explainOwnDirs says what the result of ownDirs stands for, or returns "" if those are known to be the broker's directories.
 func (r *facts) explainOwnDirs() string {
-	return words.When(!r.Metadata.OneDisk.IsWhole(), "LOGDIR means all the broker's log directories, never copies.")
+	switch {
+	case r.Metadata.OneDisk.IsWhole():
+		return ""
+	case r.inPlace != nil:
+		return "It needs all the broker's log directories, never copies."
+	}
+	return "LOGDIR means all the broker's log directories, never copies."
 }
 
 func (r *runbook) addPrestart(b model.BrokerRef, afterwards ...string) *steps.Step {

@@ -21,6 +21,8 @@ type InPlace struct {
 	State
 	// Repeat returns the command of this run with further flags.
 	Repeat func(flags ...string) string
+	// LogDirs are the log directories that this run has found from its PATHs.
+	LogDirs []string
 	// Rest is the command that checks the entire log directory, if this run has seen only some partitions.
 	Rest string
 	// OtherDisks counts the log directories of the broker that the metadata know, and that were not given. WithOtherDisks
