@@ -145,6 +145,9 @@ func (r *runbook) askForOwnMetadata() {
 // ownDirs returns the broker's log directories, or a placeholder if the inputs may be copies or only a part.
 func (r *facts) ownDirs() []string {
 	x := &r.Metadata.OneDisk
+	if !x.IsWhole() && r.inPlace != nil { // a repair in place is of use only on the directories that the broker will start with
+		return r.inPlace.LogDirs
+	}
 	if !x.IsWhole() {
 		return []string{anyLogDir}
 	}
