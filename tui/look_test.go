@@ -96,12 +96,12 @@ func TestATimeDropsItsDateFirst(t *testing.T) {
 	}
 }
 
-func TestVerdictTakesTheRowsThatTheTopicsLeave(t *testing.T) {
+func TestVerdictLeavesRoomForTheTopics(t *testing.T) {
 	s := opened(t, 80, 24, fixture.Unpack(t, "busy/incident"))
-	s.seesRow(`still on brokers 1\sand\s3;`).sees("elected uncleanly").lacks("…")
+	s.keys("v").seesRow(`still on brokers 1\s+and\s3;`).sees("elected uncleanly").keys("esc")
 	for height := 16; height <= 45; height++ {
 		s.app.h = height
-		s.sees("Keep brokers 1 and 3 stopped", " brief ", " safe ")
+		s.sees("DO NOT START brokers 1 and 3 yet", " brief ", " safe ")
 	}
 }
 

@@ -144,7 +144,7 @@ func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 		notes = append(notes, st.Flagged(l.Level, l.Text, w)...)
 	}
 	notes = shortened(notes, max(h/4, 1), w, st)
-	lines := s.verdictLines(w, h, s.spareRows(h)-len(notes), st)
+	lines := s.verdictLines(w, st)
 	room := h - len(lines) - len(notes)
 	switch {
 	case len(s.topics) == 0:
@@ -152,8 +152,12 @@ func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 	case h < 16:
 		return ui.Stack(append(lines, s.ViewTable(w, max(room, 1), st)), notes...)
 	}
-	table := ui.Box(strings.Split(s.viewTopics(w, room-2, h >= largeHeight, st), "\n"), w, room-2)
-	return ui.Stack(slices.Concat(lines, []string{""}, table, notes), st.Dim.Render(ui.Cut(s.extent(w), w)))
+	if len(lines) < verdictRows {
+		lines = append(lines, "")
+	}
+	room = h - len(lines) - len(notes) - 1
+	table := ui.Box(strings.Split(s.viewTopics(w, room, h >= largeHeight, st), "\n"), w, room)
+	return ui.Stack(slices.Concat(lines, table, notes), st.Dim.Render(ui.Cut(s.extent(w), w)))
 }
 
 // extent summarises the size of the inputs. If there is room, it also explains the symbol for notes, which appears
