@@ -17,7 +17,7 @@ func TestNotesSayWhyClientsGetNothing(t *testing.T) {
 
 func TestNotesOnLeadersStayBesideALoss(t *testing.T) {
 	disks := fixture.Unpack(t, "commits-lost/kafka-3.9/copies")
-	expectProse(t, "verdict", disks, 3, "safe-2 had no leader while other brokers ran")
+	expectProse(t, "verdict", disks, 3, `NO LEADER 4 partitions have no leader.* offline safe \(3 partitions\) .* waits for broker 4`)
 	expectProse(t, "groups", disks, 3, `group "billing" could not read safe-0, safe-1 and safe-2, which had no leader`)
 	expectProse(t, "groups --group legacy", disks, 1, "!could not read")
 }

@@ -18,6 +18,7 @@ import (
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/report/diagnosis"
+	"kafsck/report/page"
 	"kafsck/verdict"
 )
 
@@ -34,7 +35,11 @@ func newLossCommand(a *console.App) *cobra.Command {
 evidence on whether it was committed (acknowledged to an acks=all producer), which
 copies still have it, and which consumer groups are affected. For a partition
 without a leader, show what electing each replica would lose. For one partition,
-it also draws the leader epochs of each replica. --full shows every proof.
+it also draws the leader epochs of each replica. --full gives a table of the
+partitions, and with --partition every proof.
+
+With --acks, it begins with what has become of the records in that file, and lists
+those that the leader does not have. The file may have only the missing records.
 
 With --topic, a table has the lost offsets of each partition. --csv writes such rows
 for all chosen partitions, and the summary to standard error. Server logs alone show
@@ -78,11 +83,15 @@ func runLoss(ctx context.Context, a *console.App, r *request.Request, o *lossOpt
 // lossCase runs the verb on discovered inputs.
 func lossCase(ctx context.Context, a *console.App, r *request.Request, c *logdir.Case, o *lossOptions, opt incident.Options) error {
 	opt.Compare, opt.Hanging, opt.CountsKeys = true, true, true
+	opt.AnswersAcks = true
 	s, err := openCase(ctx, a, r, c, &r.Input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
+	if acks := s.inc.Acks(); acks != nil {
+		s.paths.Acks = page.AckFiles{Name: acks.Name, Records: acks.Records()}
+	}
 	return s.answer(ctx, shard.Question{Verb: "loss", CSV: o.csv})
 }
 
@@ -101,10 +110,14 @@ func lossOutput(s *session, q shard.Question) verbOutput {
 			unserved = s.inc.LaterFindings() // the other later findings need Options.Files
 			s.scope.AddFindings(unserved)
 		},
-		end: func(j *report.JSON) { j.CaseFindings(s.c, unserved) },
+		end: func(j *report.JSON) {
+			j.CaseFindings(s.c, unserved)
+			j.AckTotals(s.paths.Acks, v.Acked)
+		},
 		lines: func(j *report.JSON, p *model.Partition) {
 			j.Ruling(p)
 			j.Losses(p)
+			j.Acked(p)
 			j.Missed(p, (*model.Missed).MayBeLeadersLoss)
 		},
 		text: func() (func(*model.Partition), func() error) {

@@ -162,7 +162,7 @@ func TestManyPartitions(t *testing.T) {
 	}
 	_, out, _ = kafsck("loss", "--full", dir)
 	for i := range n {
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), fmt.Sprintf(" of orders-%d that may have been committed", i)) {
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), fmt.Sprintf(" orders-%d LOST? 100–199 100 broker 1 ", i)) {
 			t.Errorf("loss does not tell of orders-%d", i)
 		}
 	}

@@ -63,7 +63,7 @@ func TestStepsFollowFromWhatTheStartDoes(t *testing.T) {
 		code            int
 		steps, says     string
 	}{
-		{"kill", killed, nil, 0, start, "kafsck prestart LOGDIR"},
+		{"kill", killed, nil, 0, start, "1. Before the start, let kafsck ask the cluster"},
 		{"clean stop", "unlimited-retention/stopped/broker-1", nil, 2, "partitions-led ends-kept start", "kafsck --quick on its log directories"},
 		{"clean stop, short log", "unlimited-retention/stopped/broker-1", editing("orders-1/*.log", -1, firstHalf), 3, refetch, "nothing was truncated"},
 		{"short log", killed, editing("orders-1/*.log", -1, firstHalf), 1, start, "^DAMAGED"},

@@ -11,7 +11,7 @@ import (
 
 func TestSmallRepairHasSmallAnswer(t *testing.T) {
 	const checkpoint = "orders-0/leader-epoch-checkpoint"
-	for path, check := range map[string]string{checkpoint: "Check the other partitions", ".": "--unavailable-partitions"} {
+	for path, check := range map[string]string{checkpoint: "Check the other partitions", ".": "--bootstrap-server HOST:9092"} {
 		dir := filepath.Join(t.TempDir(), "healthy")
 		kafsck("demo", "healthy", "--extract", dir)
 		dir = filepath.Join(dir, "broker-2")

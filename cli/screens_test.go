@@ -135,7 +135,7 @@ func TestNumbersCountWhatExists(t *testing.T) {
 	exhaustiveInParallel(t)
 	busy := fixture.Shared(t, "busy")
 	const checkpoint = "/broker-1/replication-offset-checkpoint"
-	expectProse(t, "verdict", busy+"/incident", 3, "NO LEADER 14 partitions have no leader; in 8 of them")
+	expectProse(t, "verdict", busy+"/incident", 3, "NO LEADER 14 partitions have no leader; in 13 of them")
 	expectProse(t, "verdict", busy+"/healed/broker-1", 2, "33 partitions had an unclean election .* chose broker 5\\.")
 	expectProse(t, "history --all", busy+"/healed", 3, "one of 33 partitions in this election")
 	expectProse(t, "dump --partition orders-0", busy+"/incident"+checkpoint, 0, "1 of 47 entries")

@@ -35,10 +35,11 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 			}
 		}
 	}
-	for _, args := range [][]string{{"--full", dir}, {"--partition", "orders-3", dir}} {
-		if out := run("loss", args...); !strings.Contains(out, "broker-1/orders-3") {
-			t.Errorf("loss %s gives no proof", args[0])
-		}
+	if out := run("loss", "--full", dir); !strings.Contains(out, "\n  orders-3 ") || !strings.Contains(out, "committed: a replica's high watermark") {
+		t.Error("loss --full has no row or no proof")
+	}
+	if out := run("loss", "--partition", "orders-3", dir); !strings.Contains(out, "broker-1/orders-3") {
+		t.Error("loss --partition gives no proof")
 	}
 
 	file := filepath.Join(t.TempDir(), "lost.jsonl")

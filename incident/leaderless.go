@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"kafsck/format/kraft"
 	"kafsck/incident/model"
@@ -127,7 +128,9 @@ func (inc *Incident) leaderlessNotes() (notes []logdir.Note) {
 		}
 		brokers := slices.Concat(slices.Collect(maps.Values(awaited))...)
 		why := waitingFor(brokers) + withoutDisk(cl, awaited)
-		notes = append(notes, inc.noLeaderNote("%s had no leader %s, so clients got nothing%s", words.Few(lists.SortedKeys(awaited), namesInNote), whileRunning(cl), why))
+		note := inc.noLeaderNote("%s had no leader %s, so clients got nothing%s", words.Few(lists.SortedKeys(awaited), namesInNote), whileRunning(cl), why)
+		note.Why = strings.TrimPrefix(why, ". ")
+		notes = append(notes, note)
 	}
 	return notes
 }

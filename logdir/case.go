@@ -158,6 +158,8 @@ type Note struct {
 	Kind  NoteKind
 	Paths []string // shown paths it is about
 	Text  string   // for people; names in it are quoted as Go strings
+	// Why is the end of Text that gives the reason, if a summary needs only that.
+	Why string `cbor:",omitempty"`
 }
 
 // Broker is one node: a broker, a controller, or both.

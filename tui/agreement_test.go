@@ -46,6 +46,9 @@ var outcomes = map[string]struct {
 // warning matches the lines before the verdict, which warn of a start or an election.
 var warning = regexp.MustCompile(`^((DO NOT|KEEP THE EVIDENCE) .*\n( .*\n)*)+`)
 
+// offline matches the block on partitions without a leader. It comes before what is unknown, although that is the worse class.
+var offline = regexp.MustCompile(`^NO LEADER .*\n( .*\n)*`)
+
 // agreedHeadline fails unless text, JSON, browser and exit code give one verdict on dir.
 func agreedHeadline(t *testing.T, dir string) string {
 	t.Helper()
@@ -65,11 +68,15 @@ func agreedHeadline(t *testing.T, dir string) string {
 	}
 	// A sheet with a single partition names it in place of the count, so the text shares only the start.
 	prefix := regexp.MustCompile(`^[A-Z? ]+ (.*? committed record)?`).FindString(v.Headline)
-	browser, _ := tui.Headline(t, dir)
+	isOffline := strings.HasPrefix(v.Headline, "NO LEADER")
+	browser, _ := tui.Headline(t, dir, isOffline)
 	if strings.HasPrefix(v.Headline, doNotStart) { // nothing else was found, so the warning is the headline
 		prefix = v.Headline
 	} else {
 		text = warning.ReplaceAllString(text, "")
+		if !isOffline {
+			text = offline.ReplaceAllString(text, "")
+		}
 		browser = strings.Replace(browser, ":", "", 1)
 	}
 	if prefix == "" || !strings.HasPrefix(strings.Join(strings.Fields(text), " "), prefix) {
@@ -163,7 +170,7 @@ func TestAWarningAgainstAStartIsTheHeadlineOfEveryOutput(t *testing.T) {
 	if code, lines := run("--json", dir); code != 2 || !strings.Contains(lines, `"class":"undetermined","headline":"`+want) {
 		t.Errorf("exit code %d:\n%s", code, lines)
 	}
-	if browser, _ := tui.Headline(t, dir); !strings.HasPrefix(browser, want) {
+	if browser, _ := tui.Headline(t, dir, false); !strings.HasPrefix(browser, want) {
 		t.Errorf("the browser says %q", browser)
 	}
 	if code, text := run("report", "--out", filepath.Join(t.TempDir(), "report.md"), dir); code != 0 || !strings.HasPrefix(text, want) {
@@ -200,7 +207,7 @@ func TestTotalsWithSeveralFaults(t *testing.T) {
 
 func TestBrowserOpensWorstFirst(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "analyses the busy recording")
-	if _, got := tui.Headline(t, fixture.Unpack(t, "busy/incident")); got != "brief-4" {
+	if _, got := tui.Headline(t, fixture.Unpack(t, "busy/incident"), false); got != "brief-4" {
 		t.Errorf("the cursor is on %s", got)
 	}
 }

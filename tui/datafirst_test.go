@@ -16,7 +16,7 @@ func TestVerdictTakesFourRowsIfTheTopicsNeedTheRest(t *testing.T) {
 	s := opened(t, 80, 14, fixture.Unpack(t, "divergence/stage-b"))
 	rows := strings.Split(s.view(), "\n")
 	verdict := strings.Join(rows[1:5], "\n")
-	if !strings.HasPrefix(verdict, "LOST") || !strings.Contains(verdict, s.app.session.Steps()[0].Text) || !strings.Contains(rows[5], "topic") {
+	if !strings.HasPrefix(verdict, "DO NOT START brokers 1 and 2 yet") || !strings.HasPrefix(rows[2], "LOST") || !strings.Contains(rows[5], "topic") {
 		t.Errorf("got\n%s", s.view())
 	}
 }

@@ -8,5 +8,5 @@ import (
 
 func TestFirstScreenNamesWhatCanStillBeSaved(t *testing.T) {
 	stage := fixture.Unpack(t, "deleted/recreated-and-retention")
-	opened(t, 120, 30, stage).sees("DELETED: topics oops and again were deleted; 600 records", "If the deletion was a mistake")
+	opened(t, 120, 30, stage).sees("DELETED: topics oops and again were deleted; 600 records", "Do now: keep the files").keys("v").sees("If the deletion was a mistake")
 }

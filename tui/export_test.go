@@ -15,6 +15,7 @@ import (
 	"kafsck/tui/overview"
 	"kafsck/tui/state"
 	"kafsck/tui/ui"
+	"kafsck/verdict/runbook"
 )
 
 // opened returns the browser as the verb opens it, once everything is analysed.
@@ -46,16 +47,22 @@ func Steps(t *testing.T, newFolder string, dirs ...string) steps.List {
 	for _, statement := range s.app.session.Statements() {
 		notCompared = notCompared || strings.HasPrefix(statement.Text, "NO DAMAGE")
 	}
-	if !list[0].IfDown || !notCompared {
+	if word, _ := runbook.Warning(list); word != "" {
+		s.sees(word, list[0].Nodes)
+	} else if !list[0].IfDown || !notCompared {
 		s.sees(list[0].Text)
 	}
 	return list
 }
 
 // Headline opens the browser on dir and returns its headline and the partition under the cursor.
-func Headline(t *testing.T, dir string) (headline, selected string) {
+func Headline(t *testing.T, dir string, isOffline bool) (headline, selected string) {
 	s := opened(t, 200, 50, dir)
-	headline = s.app.session.Statements()[0].Text
+	statements := s.app.session.Statements()
+	if len(statements) > 1 && statements[0].Label == "NO LEADER" && !isOffline { // it comes before what is unknown, although that is the worse class
+		statements = statements[1:]
+	}
+	headline = statements[0].Text
 	s.sees(strings.Fields(headline)[0])
 	if row := s.app.stack[0].screen.(ui.Partitioned).Partition(); row >= 0 {
 		selected = s.app.session.Refs[row].Name

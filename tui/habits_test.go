@@ -208,7 +208,7 @@ func TestFirstScreenOfAPowerCut(t *testing.T) {
 	for _, topic := range s.app.session.Topics() {
 		s.sees(" " + topic.Name + " ")
 	}
-	s.sees("AT RISK: 1,471 committed records", "LOST: at least 127 committed records", "Keep brokers 1, 2 and 3 stopped")
+	s.sees("AT RISK: 1,471 committed records", "LOST: at least 127 committed records", "DO NOT START brokers 1, 2 and 3 yet")
 	s.app.w = 160
 	if !regexp.MustCompile(`audit +LOST +16\+ +0 +36  broker 3 +brokers 1, 2 `).MatchString(s.view()) {
 		t.Errorf("the row does not say who holds the records at risk:\n%s", s.view())

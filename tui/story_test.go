@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -26,26 +25,10 @@ var quantities = map[string]*regexp.Regexp{
 	"elected":           regexp.MustCompile(`(?:was elected uncleanly|Unclean election of broker \d+|UNCLEAN broker \d+'s election) in (\d+) partitions`),
 	"partitions lost":   regexp.MustCompile(`(?:LOST\W+(?:at least )?[\d,]+ committed records (?:\([^)]*\) )?in|SAVED [\d,]+ lost records of) (\d+) partitions`),
 	"without a leader":  regexp.MustCompile(`(\d+) partitions (?:of topics [^.]*)?have no leader(?: at the end|, since)`),
-	"awaiting a leader": regexp.MustCompile(`(?:In all,|left out) (\d+) partitions have no leader`),
-	"those in doubt":    regexp.MustCompile(`other partitions; (\d+) have no leader`),
+	"awaiting a leader": regexp.MustCompile(`(?:NO LEADER:?|left out) (\d+) partitions have no leader(?:\S| [^a])`), // not history's "at the end"
 }
 
 var lossOfOnePartition = regexp.MustCompile(`LOST ([\d,]+ committed records? (?:\([^)]*\) )?of )`)
-
-var someLeaderless = regexp.MustCompile(`(?:other partitions;|NO LEADER) (\d+) (?:partitions )?have no leader`)
-
-// leaderlessInAll states how many partitions have no leader. NO LEADER includes those in doubt, and is left out if all are.
-func leaderlessInAll(verdict string) string {
-	total := 0
-	for _, m := range someLeaderless.FindAllStringSubmatch(verdict, -1) {
-		n, _ := strconv.Atoi(m[1]) // the pattern matches only digits
-		total = max(total, n)
-	}
-	if total == 0 {
-		return ""
-	}
-	return fmt.Sprintf(" In all, %d partitions have no leader.", total)
-}
 
 // viewsOf returns the text of every view of an incident, on one line each.
 func viewsOf(t *testing.T, dir string) map[string]string {
@@ -68,7 +51,6 @@ func viewsOf(t *testing.T, dir string) map[string]string {
 	for name, text := range views {
 		views[name] = strings.Join(strings.Fields(text), " ")
 	}
-	views["verdict"] += leaderlessInAll(views["verdict"])
 	if !strings.Contains(views["export"], "all that were ") {
 		delete(views, "export")
 	}

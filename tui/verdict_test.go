@@ -31,7 +31,7 @@ func TestBrowserShowsOnlyTheWayWithTheFolder(t *testing.T) {
 			source.Commands.NewFolder = "incident-1"
 		}
 		return source, err
-	}).settle().sees("--keep incident-1")
+	}).settle().sees("Do now: keep the evidence")
 	if view := s.keys("v").sees("--keep incident-1", "Later: ").view(); strings.Contains(view, "lost.jsonl") {
 		t.Errorf("a step skips the folder:\n%s", view)
 	}

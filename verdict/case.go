@@ -34,6 +34,11 @@ type Case struct {
 	Unseen                   Unseen
 	Asked                    Asked
 	OrderlyStop              OrderlyStop
+	Offline                  Offline
+	Doubts                   Doubts
+	Acked                    Acked
+	// Differing are the partitions for which ShowsDifference holds.
+	Differing Affected
 	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
 	Closing *Closing
 	// BeforeRepair are the committed records that an applied plan has found on no replica. The totals lack them, because that
@@ -82,7 +87,7 @@ type Case struct {
 	Requests                 []model.Undetermined
 
 	replacements, forAcks []replacement
-	headings              headings
+	listed                listedFindings
 
 	// doubt, startWarning and holdsStart are set by WithDoubt, WithStartWarning and WithHeldStart.
 	doubt        string
@@ -139,7 +144,13 @@ func (c *Case) Add(p *model.Partition) Partition {
 	c.Partial = larger(c.Partial, p.Partial)
 	c.Outlook.add(p, v.Leader)
 	c.PassedOver.addUnjudged(p)
-	c.headings.add(c.Question, p, v)
+	c.listed.add(c.Question, p)
+	c.Offline.add(p, v)
+	c.Doubts.add(p, v)
+	c.Acked.add(p)
+	if c.ShowsDifference(p) {
+		c.Differing.add(p, 0)
+	}
 	c.Quick.Add(p)
 	if p.OpenCrash() != nil && v.Leader != Undetermined && len(p.Undetermined) == 0 {
 		c.Crashed++
@@ -222,7 +233,7 @@ func (c *Case) AddFindings(list []finding.Finding) {
 	for i := range list {
 		c.counts[c.FindingClass(&list[i])]++
 	}
-	c.headings.addNodeFindings(c.Question, list)
+	c.listed.addNodeFindings(c.Question, list)
 	c.Restart.addNodeFindings(lists.Without(list, func(f finding.Finding) bool { return f.Severity == finding.Note }))
 }
 
@@ -237,6 +248,9 @@ func (c *Case) Snapshot() Case {
 	s.Remains.inUse = maps.Clone(c.Remains.inUse)
 	s.faults.byOver = maps.Clone(c.faults.byOver)
 	s.Restart.detach()
+	for _, a := range []*Affected{&s.Offline.Affected, &s.Doubts.Affected, &s.Doubts.AfterCrash, &s.Differing} {
+		a.detach()
+	}
 	s.Restart.Leads = maps.Clone(c.Restart.Leads)
 	s.Restart.AbsentReplicas = maps.Clone(c.Restart.AbsentReplicas)
 	return s
@@ -324,13 +338,15 @@ type Topic struct {
 // Topics splits Gone by topic, the greatest loss first.
 func (c *Case) Topics() []Topic { return c.TopicsOf(Lost) }
 
-// TopicsOf splits the totals of a class by topic, the greatest first.
+// TopicsOf splits the totals of a class by topic, the greatest first. Kafka's own topics come last.
 func (c *Case) TopicsOf(k Class) (out []Topic) {
 	for key, t := range c.topics {
 		if key.class == min(k, MaybeLost) {
 			out = append(out, Topic{key.topic, t})
 		}
 	}
-	slices.SortFunc(out, func(a, b Topic) int { return cmp.Or(Compare(b.Totals, a.Totals), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(out, func(a, b Topic) int {
+		return cmp.Or(UsersFirst(a.Name, b.Name), Compare(b.Totals, a.Totals), cmp.Compare(a.Name, b.Name))
+	})
 	return out
 }

@@ -14,6 +14,10 @@ type CrashEvent struct {
 	Cluster      *model.Cluster
 	Processes    []model.Process // by broker
 	FromMs, ToMs int64
+	// Down has the brokers in the order in which they went down, as far as the controller has recorded that.
+	Down []model.Downtime
+	// Partitions counts all that had no in-sync replica left.
+	Partitions int
 	// Each of these flags is set if model.Crash has it set for at least one of the partitions.
 	Pending, Recorded, MaybeRestored, AcksGiven, AcksComplete, NoticedLate bool
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
@@ -24,9 +28,13 @@ type CrashEvent struct {
 	// Settled counts the partitions for which evidence shows what the crash lost. The key is the
 	// kind of evidence; see model.Crash.SettledBy.
 	Settled map[string]int
-	// FirstSettled counts a partition only at its first such crash, so it can be added up over events.
-	FirstSettled map[string]int
+	// Resolved counts the partitions that have no open crash. It counts each only at its first crash of that kind, so it can
+	// be added up over events.
+	Resolved map[Resolution]int
 }
+
+// Resolution is a topic, and the kind of evidence that shows what a crash has lost there.
+type Resolution struct{ By, Topic string }
 
 // MayBeSnapshot reports whether the crash is inferred from a free lock, which a snapshot of a volume has too.
 func (e *CrashEvent) MayBeSnapshot() bool {
@@ -39,7 +47,23 @@ func (e *CrashEvent) MayBeSnapshot() bool {
 // MayHaveTruncated reports whether followers have started since the crash, whose server logs may show what it has lost.
 func (e CrashEvent) MayHaveTruncated() bool { return e.Open > e.Single && !e.Pending }
 
-// Brokers returns the brokers that crashed.
+// InOrder returns the brokers in the order in which they went down. It returns nil if that is not known of all of them, or if
+// one has crashed several times.
+func (e *CrashEvent) InOrder() []model.Downtime {
+	if len(e.Down) != len(e.Processes) || e.NoticedLate {
+		return nil
+	}
+	return e.Down
+}
+
+// EventOf returns the event of a single crash, without its counts.
+func EventOf(cluster *model.Cluster, c *model.Crash) CrashEvent {
+	return CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Down: mergeDowntimes(slices.Clone(c.Down)),
+		Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored, AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, NoticedLate: c.NoticedLate,
+		Partitions: 1, Topics: map[string]int{}, Settled: map[string]int{}, Resolved: map[Resolution]int{}}
+}
+
+// Brokers returns the brokers that crashed, by id.
 func (e *CrashEvent) Brokers() []int32 {
 	var ids []int32
 	for _, p := range e.Processes {
@@ -55,15 +79,15 @@ type Crashes struct{ events []CrashEvent }
 func (cs *Crashes) Add(cluster *model.Cluster, topic string, crashes []model.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
-		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored,
-			AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete, NoticedLate: c.NoticedLate, Topics: map[string]int{}, Settled: map[string]int{}, FirstSettled: map[string]int{}}
+		e := EventOf(cluster, c)
 		if c.Open() {
 			e.Open, e.Topics[topic] = 1, 1
 			e.Single = model.BoolToInt(c.Single)
 		} else {
 			e.Settled[c.SettledBy] = 1
-			if !slices.ContainsFunc(crashes[:i], func(earlier model.Crash) bool { return earlier.SettledBy == c.SettledBy }) {
-				e.FirstSettled[c.SettledBy] = 1
+			isFirst := !slices.ContainsFunc(crashes[:i], func(earlier model.Crash) bool { return earlier.SettledBy == c.SettledBy })
+			if isFirst && !slices.ContainsFunc(crashes, func(other model.Crash) bool { return other.Open() }) {
+				e.Resolved[Resolution{c.SettledBy, topic}] = 1
 			}
 		}
 		// Build a new list rather than change the old one, which a Snapshot may be reading.
@@ -87,6 +111,8 @@ func (e *CrashEvent) merge(o *CrashEvent) {
 	e.Pending, e.Recorded, e.AcksGiven = e.Pending || o.Pending, e.Recorded || o.Recorded, e.AcksGiven || o.AcksGiven
 	e.AcksComplete, e.MaybeRestored = e.AcksComplete || o.AcksComplete, e.MaybeRestored || o.MaybeRestored
 	e.NoticedLate = e.NoticedLate || o.NoticedLate
+	e.Down = mergeDowntimes(slices.Concat(e.Down, o.Down))
+	e.Partitions += o.Partitions
 	e.Open, e.Single = e.Open+o.Open, e.Single+o.Single
 	for topic, n := range o.Topics {
 		e.Topics[topic] += n
@@ -94,8 +120,8 @@ func (e *CrashEvent) merge(o *CrashEvent) {
 	for by, n := range o.Settled {
 		e.Settled[by] += n
 	}
-	for by, n := range o.FirstSettled {
-		e.FirstSettled[by] += n
+	for by, n := range o.Resolved {
+		e.Resolved[by] += n
 	}
 }
 

@@ -81,7 +81,6 @@ func WithDoubt(c *Case, doubt string) *Case {
 	v := *c
 	v.doubt = doubt
 	v.counts[Undetermined]++
-	v.headings.counts[Undetermined]++
 	v.status |= Incomplete
 	return &v
 }
@@ -110,8 +109,8 @@ func AboveFailOn(c *Case) *Case {
 	}
 	v := *c
 	v.counts[Warning] = 0
-	v.headings.counts[Warning] = 0
-	v.headings.planned[Warning] = 0
+	v.listed.counts[Warning] = 0
+	v.listed.planned[Warning] = 0
 	return &v
 }
 

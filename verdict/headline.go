@@ -7,33 +7,16 @@ import (
 	"kafsck/incident/check"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/words"
 )
 
-// headings counts each partition under one class. For Damaged and Warning it counts findings.
-type headings struct {
-	counts     [classes]int
-	leaderless [classes]int // the part of counts that is for partitions without a leader
+// listedFindings counts the findings that the verdict shows, by their class.
+type listedFindings struct {
+	counts [classes]int
 	// planned counts the node-level findings that a plan repairs.
 	planned   [classes]int
 	extending bool
-	// forced counts the partitions under NoLeader that need an unclean election.
-	forced int
-}
-
-// Heading returns the class under which a partition is counted. Findings and failed reads are counted separately.
-func (q Question) Heading(p *model.Partition, v Partition) Class {
-	switch parts := Parts(p); {
-	case len(parts) > 0:
-		return parts[0].Class
-	case v.Leader == LosesAnyway:
-		return LosesAnyway
-	case (!q.LossOnly || MayHaveLost(p)) && !AwaitsExtension(p) && len(Differences(p)) > 0:
-		return Differs
-	case len(p.Undetermined) > 0 || p.OpenCrash() != nil:
-		return Undetermined
-	}
-	return v.Leader
 }
 
 // Listed reports whether the verdict shows a finding of a partition.
@@ -41,22 +24,7 @@ func (q Question) Listed(p *model.Partition, f *finding.Finding) bool {
 	return !q.LossOnly && !AwaitsExtension(p) && !Repeats(p, f) && !RepeatsKnown(p, f)
 }
 
-func (h *headings) add(q Question, p *model.Partition, v Partition) {
-	k := q.Heading(p, v)
-	if k == Lost {
-		k = MaybeLost // they share a headline
-	}
-	h.counts[k]++
-	if k == NoLeader && NeedsUncleanElection(p) {
-		h.forced++
-	}
-	if q.KeysDifferBesideLoss(p) {
-		h.counts[Differs]++
-	}
-	if k == Undetermined && lacksOnlyOldest(p) {
-		k = v.Leader // a leader would not end that doubt
-	}
-	h.leaderless[k] += OutageOf(p).Partitions
+func (h *listedFindings) add(q Question, p *model.Partition) {
 	h.extending = h.extending || AwaitsExtension(p)
 	for i := range p.Findings {
 		if f := &p.Findings[i]; q.Listed(p, f) {
@@ -65,13 +33,7 @@ func (h *headings) add(q Question, p *model.Partition, v Partition) {
 	}
 }
 
-// lacksOnlyOldest reports whether nothing but missing oldest segments leaves a partition undetermined.
-func lacksOnlyOldest(p *model.Partition) bool {
-	hasOtherDoubt := slices.ContainsFunc(p.Undetermined, func(u model.Undetermined) bool { return !u.IsOldest })
-	return len(p.Undetermined) > 0 && !hasOtherDoubt && p.OpenCrash() == nil
-}
-
-func (h *headings) addNodeFindings(q Question, list []finding.Finding) {
+func (h *listedFindings) addNodeFindings(q Question, list []finding.Finding) {
 	for i := range list {
 		if f := &list[i]; check.Planned(f) {
 			h.planned[q.FindingClass(f)]++
@@ -83,18 +45,38 @@ func (h *headings) addNodeFindings(q Question, list []finding.Finding) {
 
 // ListsPlanned reports whether the verdict shows the findings that a plan repairs. After a crash it does not, since
 // a plan is needed anyway.
-func (c *Case) ListsPlanned() bool { return !c.headings.extending }
+func (c *Case) ListsPlanned() bool { return !c.listed.extending }
 
-func (c *Case) headed(k Class) int {
+// listedOf returns how many findings of a class the verdict shows.
+func (c *Case) listedOf(k Class) int {
 	if c.ListsPlanned() {
-		return c.headings.counts[min(k, MaybeLost)] + c.headings.planned[k]
+		return c.listed.counts[k] + c.listed.planned[k]
 	}
-	return c.headings.counts[min(k, MaybeLost)]
+	return c.listed.counts[k]
+}
+
+// hasHeadline reports whether a class that applies has anything to say which no other headline does.
+func (c *Case) hasHeadline(k Class) bool {
+	switch k {
+	case Damaged, Warning:
+		return c.listedOf(k) > 0
+	case Differs:
+		return c.Differing.Partitions > 0
+	case LosesAnyway:
+		return c.Offline.isFault
+	case NoLeader:
+		return c.Offline.isFault && c.counts[LosesAnyway] == 0 // they share a headline
+	}
+	return true
 }
 
 // Headlines returns the classes that get a headline, worst first. It is never empty.
 func (c *Case) Headlines() []Class {
-	list := slices.DeleteFunc(c.Classes(), func(k Class) bool { return k < Repairable && k != NotRead && c.headed(k) == 0 && !c.Empty })
+	list := c.Classes()
+	if i := slices.Index(list, Undetermined); i >= 0 && c.counts[NoLeader] == 0 {
+		list = slices.Insert(list, i+1, NoLeader) // a crash can leave partitions offline without any choice of a leader
+	}
+	list = lists.Filter(list, c.hasHeadline)
 	if i := slices.Index(list, AtRisk); i > 0 && c.Extension.Needed {
 		list[0], list[i] = list[i], list[0] // what can still be saved matters most
 	}
@@ -130,11 +112,7 @@ func (c *Case) HeadlineWord(k Class) string {
 
 // Headline returns the sentence that follows the status word, such as "LOST", in the headline of a class.
 func (c *Case) Headline(k Class) string {
-	n := c.headed(k)
-	if n == 0 && k < Repairable {
-		n = c.counts[k]
-	}
-	have := words.Count(n, "partition has", "partitions have")
+	findings := cmp.Or(c.listedOf(k), c.counts[k])
 	switch k {
 	case Lost, MaybeLost:
 		return c.records(k) + words.If(k == Lost && c.counts[MaybeLost] > 0 && c.Gone.Unproven.Records == 0, "; in "+words.Comma(c.counts[MaybeLost])+" of them the loss is not proved", "") + c.leftOut()
@@ -142,68 +120,31 @@ func (c *Case) Headline(k Class) string {
 		return c.records(k) + ": not gone yet, but " + words.If(len(c.Advice.ExtendFirst) > 0, "a start can truncate them", "the leader's next start deletes them") + c.leftOut()
 	case Repairable:
 		return c.records(k) + ": the leader lacks them, but a repair can restore them from other replicas"
-	case LosesAnyway:
-		return have + " no leader, and electing any of these replicas loses records"
+	case LosesAnyway, NoLeader:
+		return c.Offline.Sentence()
 	case Damaged:
-		return words.Count(n, "finding", "findings") + c.TruncatedClause()
+		return words.Quantity(findings, "finding") + c.TruncatedClause()
 	case Warning:
-		return words.Count(n, "warning", "warnings") + words.If(c.Class() == Warning, "; "+c.allClear(), "")
+		return words.Quantity(findings, "warning") + words.If(c.Class() == Warning, "; "+c.allClear(), "")
 	case Differs:
-		return have + " replicas that differ"
+		n := cmp.Or(c.Differing.Partitions, c.counts[k])
+		return words.Count(n, "partition has", "partitions have") + " replicas that differ" + words.When(c.Missing().Partitions > 0, " in other ways")
 	case NotRead:
 		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
 	case Undetermined:
-		return cmp.Or(c.doubt, c.undetermined(n))
-	case NoLeader:
-		all := 0
-		for _, count := range c.headings.leaderless {
-			all += count
-		}
-		have = words.Count(max(n, all), "partition has", "partitions have")
-		if forced := c.headings.forced; forced > 0 {
-			return have + " no leader, and " + words.If(forced < max(n, all), words.Comma(forced)+" of them ", "") + words.Plural(forced, "gets", "get") + " none without an unclean election"
-		}
-		return have + " no leader; " + words.When(n < all, "in "+words.Comma(n)+" of them, ") + "electing the wrong replica would lose records"
+		return cmp.Or(c.doubt, c.undetermined())
 	}
 	return c.allClear()
 }
 
-// records formats the number of records in a class and the number of their partitions. A partition that an earlier
-// headline has counted is given as one "of those partitions".
+// records formats the number of records in a class and the number of their partitions.
 func (c *Case) records(k Class) string {
 	t := c.Totals(k)
-	text := t.Phrase() + words.When(!t.HasProvedLoss(), ",") + " in "
-	var shared int
-	switch riskFirst := c.Extension.Needed && c.AtRisk.Partitions > 0; {
-	case k >= MaybeLost && riskFirst:
-		shared = c.AtRisk.Partitions - c.headed(AtRisk)
-	case k == Repairable, k == AtRisk && !riskFirst:
-		shared = t.Partitions - c.headed(k)
-	}
-	if more := t.Partitions - shared; shared > 0 {
-		return text + words.Comma(shared) + " of those partitions" + words.If(more > 0, " and "+words.Comma(more)+" more", "")
-	}
-	return text + words.Count(t.Partitions, "partition", "partitions")
+	return t.Phrase() + words.When(!t.HasProvedLoss(), ",") + " in " + words.Partitions(t.Partitions)
 }
 
 func (c *Case) leftOut() string {
 	return words.When(c.LeftOut > 0, "; "+words.Partitions(c.LeftOut)+" could not be counted")
-}
-
-func (c *Case) undetermined(n int) string {
-	if c.Empty {
-		return "these inputs contain no partition directory (such as orders-0) and no cluster metadata"
-	}
-	other := words.If(c.Missing().Partitions > 0, "other ", "")
-	text := "whether anything is lost in " + words.Count(n, other+"partition", other+"partitions")
-	switch down := c.headings.leaderless[Undetermined]; {
-	case down == 0:
-	case down == n:
-		text += " without a leader"
-	default:
-		text += "; " + words.Comma(down) + words.Plural(down, " has", " have") + " no leader"
-	}
-	return text + words.Prefixed("; ", c.Seen.WhyLacksOldest())
 }
 
 // allClear returns the sentence of an OK headline, including its caveats.

@@ -68,8 +68,8 @@ func (c *Case) settleOrderlyStop() {
 	c.OrderlyStop.IsAll = true
 	c.OrderlyStop.hasUnevenLogs = c.counts[NoLeader] > 0
 	c.counts[NoLeader] = 0
-	c.headings.counts[NoLeader] = 0
-	c.Outlook.Unclean = nil
+	c.Offline.isFault = false
+	c.Outlook.Forced = nil
 	c.Restart.Unkept = nil
 }
 

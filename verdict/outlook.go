@@ -1,9 +1,11 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 )
 
 // Outlook adds up what has not happened yet, and is easy to bring about or to overlook.
@@ -11,10 +13,15 @@ type Outlook struct {
 	// Rebuilt are the stopped followers that end below their leader's log start, and Rebuilds counts their partitions.
 	Rebuilt  []model.BrokerRef
 	Rebuilds int
-	// Unclean are the replicas that only a forced election makes leaders, in partitions that need none. Forced is
-	// what the worst of them lose.
-	Unclean []model.BrokerRef
-	Forced  Totals
+	// Forced has the replicas that only a forced election makes leaders, in partitions that need none, if that loses records. The
+	// worst comes first.
+	Forced []ForcedLeader
+}
+
+// ForcedLeader is what the election of one broker would lose in all those partitions.
+type ForcedLeader struct {
+	Broker model.BrokerRef
+	Totals
 }
 
 func (o *Outlook) add(p *model.Partition, leader Class) {
@@ -26,14 +33,23 @@ func (o *Outlook) add(p *model.Partition, leader Class) {
 	if leader != NoLeader || len(p.Ruling.Eligible) == 0 {
 		return
 	}
-	var worst Totals
 	for _, c := range p.Candidates {
 		if lost := Total(p.Topic, c.Losses); !c.Eligible && lost.Partitions > 0 {
-			o.Unclean = Union(o.Unclean, c.Leader)
-			worst = slices.MaxFunc([]Totals{worst, lost}, Compare)
+			o.addForced(ForcedLeader{c.Leader, lost})
 		}
 	}
-	o.Forced.Add(worst)
+}
+
+// addForced builds a new list, because a Snapshot may be reading the old one.
+func (o *Outlook) addForced(x ForcedLeader) {
+	isSame := func(other ForcedLeader) bool { return other.Broker == x.Broker }
+	if old, found := lists.Find(o.Forced, isSame); found {
+		x.Add(old.Totals)
+	}
+	o.Forced = append(lists.Without(o.Forced, isSame), x)
+	slices.SortFunc(o.Forced, func(a, b ForcedLeader) int {
+		return cmp.Or(Compare(b.Totals, a.Totals), cmp.Compare(a.Broker.Name, b.Broker.Name))
+	})
 }
 
 // IsRebuilt reports whether a follower will discard its log, because it ends below the start of its leader's. A running

@@ -235,9 +235,13 @@ func lostOffsets(p *model.Partition) (list []replica.Span) {
 	return spans.Merge(list)
 }
 
-// KeysDifferBesideLoss reports whether a partition with a loss is also counted among those whose replicas differ.
-func (q Question) KeysDifferBesideLoss(p *model.Partition) bool {
-	return !q.LossOnly && len(Parts(p)) > 0 && (slices.ContainsFunc(p.Missed, (*model.Missed).IsReplica) || slices.ContainsFunc(Differences(p), followerLacksKeys))
+// ShowsDifference reports whether the replicas of a partition differ in a way that is no part of a loss. Beside a loss, that
+// is only so if they disagree on keys.
+func (q Question) ShowsDifference(p *model.Partition) bool {
+	if len(Parts(p)) > 0 {
+		return !q.LossOnly && (slices.ContainsFunc(p.Missed, (*model.Missed).IsReplica) || slices.ContainsFunc(Differences(p), followerLacksKeys))
+	}
+	return (!q.LossOnly || MayHaveLost(p)) && !AwaitsExtension(p) && len(Differences(p)) > 0
 }
 
 // FindingClass returns Damaged, Warning or OK.

@@ -149,7 +149,11 @@ func (w *worker) checkShape(h *historytest.History, shape historytest.Shape) (hi
 	case closedLoop:
 		return w.checkLoop(h)
 	}
-	return h.Check(shape)
+	result, err := h.Check(shape)
+	if err == nil && shape == historytest.Complete {
+		err = h.CheckSentences(&result)
+	}
+	return result, err
 }
 
 // failure is a law that one shape of a history breaks.

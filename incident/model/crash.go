@@ -40,6 +40,8 @@ type Crash struct {
 	TimeMs int64
 	// LeadMs is how long before TimeMs the controller had noticed that the first of Processes was gone.
 	LeadMs int64
+	// Down says when the controller noticed that each of Processes was gone. It lacks those of which it has no record.
+	Down []Downtime `cbor:",omitempty"`
 	// NoticedLate is set if the controllers were down too, and noticed the crash only after their own start. LeadMs then
 	// reaches back to their last sign of life, and the crash lies between FirstMs and TimeMs.
 	NoticedLate bool

@@ -34,6 +34,9 @@ func TestMendedHistories(t *testing.T) {
 			shapes, withoutBroker := h.Shapes()
 			for _, shape := range slices.Concat([]Shape{Complete}, shapes, withoutBroker) {
 				result, err := h.Check(shape)
+				if err == nil && shape == Complete {
+					err = h.CheckSentences(&result)
+				}
 				result.Violations = slices.DeleteFunc(result.Violations, func(v Violation) bool {
 					return strings.Contains(string(known), fmt.Sprintf("\n%s %s %s\n", name, shape, v.Kind))
 				})

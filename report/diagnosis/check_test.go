@@ -68,7 +68,7 @@ func TestCheckOrder(t *testing.T) {
 	}
 	at := -1
 	for _, s := range []string{"LOSS   log-start-beyond-end: t-0 on broker 2: deletes all\n", "DAMAGE epoch-file-malformed, 9 findings\n", "Kafka         Stops.\n",
-		"do            Repair it.\n", "t-0 on broker 1: cannot be parsed\n", "note   index-not-trimmed", "Details: kafsck check x", "kafsck explain log-start-beyond-end", "every record decoded"} {
+		"do            Repair it.\n", "t-0 on broker 1: cannot be parsed\n", "note   index-not-trimmed", "kafsck explain log-start-beyond-end", "every record decoded", "Details: kafsck check x"} {
 		i := strings.Index(got, s)
 		if i <= at {
 			t.Errorf("%q is not where it should be:\n%s", s, got)

@@ -38,12 +38,15 @@ type Statement struct {
 func DigestOf(t *Triage, bits int) Digest {
 	t.finish()
 	v := t.verdict
-	d := Digest{Verdict: v, Headlines: t.headlines(bits), Unavoidable: t.unavoidable, Steps: t.answer.Steps, Remarks: t.remarks(true)}
+	d := Digest{Verdict: v, Headlines: t.headlines(bits), Unavoidable: t.unavoidable, Steps: t.answer.Steps}
+	for _, r := range t.remarks(true) {
+		d.Remarks = append(d.Remarks, r.text)
+	}
 	for _, u := range slices.Backward(page.Commands(t.Paths).Unfinished) {
 		d.Headlines = slices.Insert(d.Headlines, 0, narrate.Headline{Class: verdict.Damaged, Level: narrate.LevelDamage, Word: runbook.UnfinishedWord, Text: strings.TrimSuffix(u.Sentence(), ".")})
 	}
 	for _, it := range t.items {
-		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(slices.Concat(it.body...), "\n"), it.gist})
+		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(append(slices.Concat(it.body...), it.evidence...), "\n"), it.gist})
 	}
 	d.Limits = []string{t.Scope.Quick.Sentence()}
 	for _, text := range page.Premises(t.Scope).OnlyIf(v) {
@@ -51,7 +54,7 @@ func DigestOf(t *Triage, bits int) Digest {
 	}
 	d.Limits = append(append(d.Limits, t.limits()...), verdict.HotCopy(t.Scope.HotCopies))
 	if v.Crashes.Open() && !page.RepairHidesLoss(t.Paths) {
-		d.Limits = append(d.Limits, narrate.CrashCondition(v.Crashes.List(), false)+" "+narrate.CrashEvidence(v.Crashes.List(), t.Paths.ServerLogs))
+		d.Limits = append(d.Limits, narrate.CrashQuestion(v.Crashes.List(), false)+" "+narrate.CrashEvidence(v.Crashes.List(), t.Paths.ServerLogs))
 	}
 	back := narrate.WayBack{Remains: &v.Remains}
 	if s := back.DeletedSentence(); s != "" {

@@ -6,9 +6,11 @@ import (
 
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/records/query"
 	"kafsck/report/page"
+	"kafsck/verdict"
 )
 
 // Losses collects the losses of all partitions for kafsck loss. It prints the verdict without its findings and steps, but
@@ -21,6 +23,7 @@ type Losses struct {
 
 	printer Triage
 	chart   soleChart
+	acked   ackRuns
 }
 
 func (t *Losses) verdict() *Triage {
@@ -38,7 +41,9 @@ func (t *Losses) Notes(notes []logdir.Note) { t.verdict().Notes(page.EvidenceNot
 func (t *Losses) Add(x *model.Partition) {
 	before := len(t.printer.items)
 	t.verdict().Add(x)
-	t.chart.add(x, len(t.printer.items) > before, t.Width, t.ASCII)
+	isMerelyStopped := func(it item) bool { return it.class == verdict.NoLeader && it.totals.Partitions == 0 }
+	t.chart.add(x, len(lists.Without(t.printer.items[before:], isMerelyStopped)) > 0, t.Width, t.ASCII)
+	t.acked.add(page.PartitionLabel(t.Paths, x), x)
 }
 
 // Print writes the losses.
@@ -49,5 +54,5 @@ func (t *Losses) Print(w io.Writer) error {
 		command := t.Paths.Again("export", "--lost", "--quiet", "--where", query.KeyEffect+" != nil", "--format", "csv")
 		s.bottom = slices.Insert(s.bottom, 0, "To see those keys: "+command)
 	}
-	return page.Write(w, append(page.MixedHeadline(t.Paths), s.lines()...))
+	return page.Write(w, slices.Concat(page.MixedHeadline(t.Paths), t.acked.lines(t.Paths, t.printer.verdict.Acked), s.lines()))
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/visible"
@@ -26,17 +28,20 @@ type item struct {
 	short     string     // replaces prose in a list below the headline of a section
 	gist      string     // the main fact of body, for layouts that omit body
 	body      [][]string // the rows of detail, each laid out in one or more lines
+	evidence  []string   // follows body in the report, where it does not take the room of a screen
 	totals    verdict.Totals
 	number    int32  // of the partition
 	name      string // of the partition, with its topic id if that is needed
 	lost      narrate.LossRow
-	isOneLine bool // as the only headline, prose is not wrapped, so that the first line has all of it
-	crashOnly bool // the partition is undetermined only because of a crash
-	isOutage  bool // the note says why clients get nothing
+	states    []partitionRow // for the table of --full
+	isOneLine bool           // as the only headline, prose is not wrapped, so that the first line has all of it
+	crashOnly bool           // the partition is undetermined only because of a crash
+	isCounted bool           // the headline of its section says all that a list would
+	isOutage  bool           // the note says why clients get nothing
 }
 
 func (it *item) word() string {
-	return cmp.Or(it.label, words.If(it.class == verdict.OK, "note", it.class.Word()))
+	return cmp.Or(it.label, words.If(it.class == verdict.OK, noteWord, it.class.Word()))
 }
 
 // row adds a labelled row to the body.
@@ -71,8 +76,36 @@ type section struct {
 	items   []item
 	// table has a row for each item. It is never shortened.
 	table []string
-	// namesTopics is set if the first row of summary names the worst topics.
-	namesTopics bool
+	// required is how many rows of summary are shown however little room there is.
+	required int
+	// remarks end the section, and are never left out.
+	remarks []string
+	// class is that of a block which counts partitions, and otherwise OK.
+	class verdict.Class
+	// isBrief is set if such a block names its items even if there is room for more.
+	isBrief bool
+}
+
+// add appends a row to the summary, unless text is empty.
+func (s *section) add(label, text string) {
+	if text != "" {
+		s.summary = append(s.summary, labelRow(label, text))
+	}
+}
+
+// prefer is add for the row that gets room first, after the required ones.
+func (s *section) prefer(label, text string) {
+	if text != "" {
+		s.summary = slices.Insert(s.summary, s.required, labelRow(label, text))
+	}
+}
+
+// require is add for a row that is never left out.
+func (s *section) require(label, text string) {
+	if text != "" {
+		s.prefer(label, text)
+		s.required++
+	}
 }
 
 // status returns the word that the section begins with.
@@ -81,11 +114,6 @@ func (s *section) status() string {
 		return s.items[0].word()
 	}
 	return s.word
-}
-
-// isSecondary reports whether the headline is enough while a worse section comes first. The same steps follow either way.
-func (s *section) isSecondary() bool {
-	return len(s.items) > page.FewPartitions && (s.items[0].class == verdict.Undetermined || s.items[0].class == verdict.NoLeader)
 }
 
 func (s *section) head() []string {
@@ -100,15 +128,12 @@ func (s *section) head() []string {
 
 // inFull shows every item with its details.
 func (s *section) inFull() []string {
-	if s.headline == "" {
-		return slices.Concat(s.head(), slices.Concat(s.items[0].body...))
+	if s.headline == "" || s.isBrief {
+		return slices.Concat(s.head(), slices.Concat(s.folded()...), s.remarks)
 	}
-	lines := slices.Concat(s.head(), slices.Concat(s.summary...), s.table)
-	for i := range s.items {
-		it := &s.items[i]
-		if it.crashOnly {
-			lines = append(lines, labelRow("partition", it.short)...)
-		} else {
+	lines := slices.Concat(s.head(), slices.Concat(s.summary...), s.table, s.remarks)
+	for it := range lists.Pointers(s.items) {
+		if !it.crashOnly { // the question about the crash is all that there is to say
 			lines = append(lines, headline(it.word(), it.prose)...)
 		}
 		lines = append(lines, slices.Concat(it.body...)...)
@@ -116,38 +141,61 @@ func (s *section) inFull() []string {
 	return lines
 }
 
+// aboveTable is inFull without the items that the table of partitions has, and without the rows that an earlier item has.
+func (s *section) aboveTable() []string {
+	short := *s
+	short.items = nil
+	isSaid := map[string]bool{}
+	for _, it := range s.items {
+		if it.states != nil && s.headline != "" {
+			continue
+		}
+		it.body = lists.Filter(it.body, func(row []string) bool {
+			text := strings.Join(row, "\n")
+			wasSaid := isSaid[text]
+			isSaid[text] = true
+			return !wasSaid && it.states == nil
+		})
+		short.items = append(short.items, it)
+	}
+	return short.inFull()
+}
+
 // folded returns the rows below the headline in a short answer, the most important first. It lists the items if they
 // are few, and otherwise counts them by topic.
 func (s *section) folded() [][]string {
-	if s.headline == "" {
-		return s.items[0].body
-	}
 	rows := slices.Clone(s.summary)
-	if len(s.items) == 0 || s.table != nil {
+	if s.headline == "" {
+		return append(rows, s.items[0].body...)
+	}
+	listed := lists.Without(s.items, func(it item) bool { return it.crashOnly || it.isCounted })
+	if len(listed) == 0 || s.table != nil {
 		return rows
 	}
-	var topics page.Tallies
-	for _, it := range s.items {
-		topics.Add(cmp.Or(it.topic, "log directories"))
-	}
-	if len(s.items) <= page.FewPartitions && !s.items[0].crashOnly {
-		for _, it := range s.items {
+	if len(listed) <= page.FewPartitions {
+		for _, it := range listed {
 			rows = append(rows, labelRow(plain, cmp.Or(it.short, it.prose)))
 		}
 		return rows
 	}
-	first := &s.items[0]
+	first := &listed[0]
+	example := labelRow("for example", cmp.Or(first.short, first.prose))
+	switch s.class {
+	case verdict.OK:
+	case verdict.Differs, verdict.LosesAnyway:
+		return append(rows, example)
+	default: // the block names the topics
+		return rows
+	}
+	var topics page.Tallies
+	for _, it := range listed {
+		topics.Add(cmp.Or(it.topic, "log directories"))
+	}
 	byTopic := topics.String()
 	if first.group != "" {
 		byTopic = topics.Of(words.If(first.class == verdict.OK, "note", "finding"), words.If(first.class == verdict.OK, "notes", "findings"))
 	}
-	example := labelRow("for example", cmp.Or(first.short, first.prose))
-	switch {
-	case first.class >= verdict.Repairable: // the summary counts their records by topic
-		return rows
-	case first.class == verdict.Undetermined: // the summary has the example
-		return append(rows, labelRow("topics", byTopic))
-	case first.class == verdict.Damaged || first.class <= verdict.Warning || first.class == verdict.NotRead:
+	if first.class == verdict.Damaged || first.class <= verdict.Warning || first.class == verdict.NotRead {
 		return append(rows, example, labelRow("topics", byTopic))
 	}
 	return append(rows, labelRow("topics", byTopic), example)
@@ -170,88 +218,104 @@ type sheet struct {
 	room int
 	// details is the line that says how to see what was left out.
 	details []string
+	// offer follows details, because it is about the steps.
+	offer []string
+	// hasTable is set if the appendix is the table of partitions.
+	hasTable bool
 }
 
-// lines lays out the sheet. If the details do not fit, every section keeps its headline, and the sections take turns
-// filling the remaining lines with their rows.
+// lines lays out the sheet. If the details do not fit, the sections keep their headlines and their required
+// rows, and fill the remaining lines with the others.
 func (s *sheet) lines() []string {
 	list := s.steps
 	if s.hasWarning && s.paths.TakeSteps == nil {
 		list = list.WithoutWarning()
 	}
-	end := append(page.WithSteps(s.paths, s.bottom, list), s.referral...)
+	endWith := func(details []string) []string {
+		return append(page.WithSteps(s.paths, slices.Concat(s.bottom, details, s.offer), list), s.referral...)
+	}
 	all := slices.Clone(s.top)
-	for i := range s.sections {
-		all = append(all, s.sections[i].inFull()...)
+	for x := range lists.Pointers(s.sections) {
+		if s.hasTable {
+			all = append(all, x.aboveTable()...)
+		} else {
+			all = append(all, x.inFull()...)
+		}
+	}
+	end := endWith(nil)
+	if s.hasTable || slices.ContainsFunc(s.sections, func(x section) bool { return x.isBrief }) {
+		end = endWith(s.details)
 	}
 	few := !slices.ContainsFunc(s.sections, func(x section) bool { return len(x.items) > page.FewPartitions })
 	if page.ShowsDetail(s.paths) || (few && steps.Height(all)+steps.Height(end) <= s.room) {
 		return slices.Concat(all, s.appendix, end)
 	}
-	left := s.room - steps.Height(slices.Concat(s.top, s.details, end))
-	var shown [][]string
-	var rows [][][]string
-	var tables [][]string
-	for i := range s.sections {
-		head := s.sections[i].head()
-		rest := len(s.sections) - i
-		if s.mayFold(i) && len(head)+min(rest-1, 1) > left {
-			var names []string
-			var lines []string
-			for _, x := range s.sections[i:] {
-				if x.condition != nil {
-					lines = append(lines, x.head()...)
-				} else {
-					names = append(names, x.status())
-				}
-			}
-			if len(names) > 0 {
-				lines = append(lines, "… and "+words.Count(len(names), "more kind of result", "more kinds of results")+": "+words.List(slices.Compact(names)))
-			}
-			shown = append(shown, lines)
-			rows = append(rows, nil)
-			left -= len(lines)
-			break
-		}
-		tables = append(tables, s.sections[i].table)
-		folded := s.sections[i].folded()
-		if i == 0 && len(s.sections[i].items) == 0 { // no flag but --full would show these rows
-			head = append(head, slices.Concat(folded...)...)
-			folded = nil
-		} else if i == 0 && s.sections[i].namesTopics { // however long the steps are
-			head = append(head, folded[0]...)
-			folded = folded[1:]
-		} else if i > 0 && s.sections[i].isSecondary() {
-			folded = nil
-		}
-		shown, rows, left = append(shown, head), append(rows, folded), left-len(head)
-	}
-	for more := true; more; {
-		more = false
-		for i := range shown {
-			if len(rows[i]) > 0 && steps.Height(rows[i][0]) <= left {
-				shown[i], left, more = append(shown[i], rows[i][0]...), left-steps.Height(rows[i][0]), true
-				rows[i] = rows[i][1:]
-			}
-		}
-	}
-	for i, table := range tables {
-		shown[i] = append(shown[i], table...)
-	}
-	if left < 0 { // the empty line above the steps matters least
+	end = endWith(s.details)
+	shown, isWhole := s.fill(s.room - steps.Height(slices.Concat(s.top, end)))
+	if !isWhole { // the empty line above the steps matters least
 		end = slices.DeleteFunc(end, func(line string) bool { return line == "" })
+		shown, _ = s.fill(s.room - steps.Height(slices.Concat(s.top, end)))
 	}
-	return slices.Concat(s.top, slices.Concat(shown...), s.appendix, s.details, end)
+	return slices.Concat(s.top, shown, s.appendix, end)
 }
 
-// mayFold reports whether the headline of a section may be left out for lack of room. Records that are at risk or lost
-// never are. Their two sections come first, or after that of the closing check.
+// fill lays out the sections in some lines. isWhole reports that all their headlines and required rows have fitted.
+func (s *sheet) fill(room int) (lines []string, isWhole bool) {
+	count := len(s.sections)
+	shown, optional := make([][]string, count), make([][][]string, count)
+	isFolded := make([]bool, count)
+	left := room
+	for i, x := range s.sections {
+		rows := x.folded()
+		required := x.required
+		if i == 0 && len(x.items) == 0 { // no flag but --full would show these rows
+			required = len(rows)
+		}
+		shown[i] = append(x.head(), slices.Concat(rows[:required]...)...)
+		optional[i] = rows[required:]
+		left -= steps.Height(shown[i]) + steps.Height(x.remarks)
+	}
+	isWhole = left >= 0
+	var folded []string
+	for i := count - 1; i >= 0 && left < 0; i-- {
+		if s.mayFold(i) {
+			left += steps.Height(shown[i]) - model.BoolToInt(folded == nil)
+			folded = append(folded, s.sections[i].status())
+			isFolded[i] = true
+		}
+	}
+	for hasAdded := true; hasAdded; { // the sections take turns
+		hasAdded = false
+		for i, rows := range optional {
+			if !isFolded[i] && len(rows) > 0 && steps.Height(rows[0]) <= left {
+				shown[i] = append(shown[i], rows[0]...)
+				left -= steps.Height(rows[0])
+				optional[i] = rows[1:]
+				hasAdded = true
+			}
+		}
+	}
+	for i, x := range s.sections {
+		if !isFolded[i] {
+			lines = slices.Concat(lines, shown[i], x.table, x.remarks)
+		}
+	}
+	if len(folded) > 0 {
+		slices.Reverse(folded)
+		lines = append(lines, "… and "+words.Count(len(folded), "more kind of result", "more kinds of results")+": "+words.List(slices.Compact(folded)))
+	}
+	return lines, isWhole
+}
+
+// mayFold reports whether a section may be left out for lack of room. The first never is, and neither is one that has a
+// condition, or says what is lost or offline.
 func (s *sheet) mayFold(i int) bool {
-	items := s.sections[i].items
-	countsLosses := i <= 2 && len(items) > 0 && items[0].class >= verdict.AtRisk
+	x := &s.sections[i]
+	isUrgent := x.class >= verdict.LosesAnyway || x.class == verdict.NoLeader
 	// A doubt with a condition is always shown, and must not take the place of something worse.
-	precedesDoubt := i <= 2 && slices.ContainsFunc(s.sections[i+1:], func(x section) bool { return x.condition != nil })
-	return i > 0 && !countsLosses && !precedesDoubt
+	precedesDoubt := i <= 3 && slices.ContainsFunc(s.sections[i+1:], func(later section) bool { return later.condition != nil })
+	isKept := isUrgent || precedesDoubt || x.condition != nil
+	return i > 0 && !isKept && x.remarks == nil
 }
 
 // grouped returns a section for each group of findings or notes, in the order of their first items.
@@ -303,7 +367,7 @@ func noteItems(notes []logdir.Note) (items []item) {
 		if n.Kind == logdir.NoteAssumed {
 			continue // every verb prints it with what was checked
 		}
-		items = append(items, item{group: "input " + n.Kind.String(), prose: n.Text, isOutage: n.Kind == logdir.NoteNoLeader})
+		items = append(items, item{group: "input " + n.Kind.String(), prose: n.Text, gist: n.Why, isOutage: n.Kind == logdir.NoteNoLeader})
 	}
 	return items
 }

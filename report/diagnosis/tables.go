@@ -18,7 +18,7 @@ const tableIndent = "  "
 
 func byPartition(items []item) []item {
 	return slices.SortedStableFunc(slices.Values(items), func(a, b item) int {
-		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.number, b.number))
+		return cmp.Or(verdict.UsersFirst(a.topic, b.topic), cmp.Compare(a.topic, b.topic), cmp.Compare(a.number, b.number))
 	})
 }
 

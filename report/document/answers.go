@@ -61,7 +61,7 @@ func (d *Document) happened() (text []string) {
 	events := v.Verdict.Events()
 	for _, e := range v.Verdict.Crashes.List() {
 		if e.Open > 0 && !ledToElection(&e, events) {
-			text = append(text, sentence(narrate.CrashHappened(&e))+words.If(e.MaybeRestored, "", " No in-sync replica of "+words.Partitions(e.Open)+" stayed up."))
+			text = append(text, sentence(narrate.CrashHappened(&e))+words.If(e.MaybeRestored, "", " No in-sync replica of "+words.Partitions(e.Partitions)+" stayed up."))
 		}
 	}
 	for _, e := range events {

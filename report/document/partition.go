@@ -48,7 +48,7 @@ func newPartition(name string, class verdict.Class, p *model.Partition) *partiti
 			break
 		}
 		out.Evidence = append(out.Evidence, narrate.Line{Label: "range", Text: narrate.LossLine(p.Topic, &p.Losses[i])})
-		out.Evidence = append(out.Evidence, narrate.LossProof(&p.Losses[i], false)...)
+		out.Evidence = append(out.Evidence, narrate.LossProof(&p.Losses[i])...)
 	}
 	return out
 }

@@ -33,10 +33,7 @@ func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 		}
 	}
 	if !RepairHidesLoss(p) {
-		out.Wrap(BodyPad, narrate.CrashCondition(events, false))
-		if ShowsDetail(p) {
-			out.Wrap(BodyPad, narrate.CrashEvidence(events, p.ServerLogs))
-		}
+		out.Wrap(BodyPad, narrate.CrashQuestion(events, false)+words.When(ShowsDetail(p), " "+narrate.CrashEvidence(events, p != nil && p.ServerLogs)))
 	}
 	if ShowsDetail(p) {
 		out.Row(BodyIndent, "topics", topics.String())

@@ -14,20 +14,18 @@ func ElectionWarning(s *Scope) []string {
 	return nil
 }
 
-// forcedElection completes "DO NOT", or returns "" if no forced election would lose records.
-func forcedElection(s *Scope) string {
-	o := &SoFar(s).Outlook
-	if len(o.Unclean) == 0 {
-		return ""
+func forcedElection(s *Scope) string { return narrate.ForcedElection(SoFar(s)) }
+
+// RebuildLines lays out Rebuilds.
+func RebuildLines(s *Scope) []string {
+	if text := Rebuilds(s); text != "" {
+		return steps.Wrap("", text)
 	}
-	return "force an election: " + narrate.Brokers(o.Unclean) + " would lose " + o.Forced.Phrase() + "."
+	return nil
 }
 
-// RebuildLines names the followers that will discard their logs.
-func RebuildLines(s *Scope) []string {
+// Rebuilds names the followers that will discard their logs, or returns "".
+func Rebuilds(s *Scope) string {
 	o := &SoFar(s).Outlook
-	if o.Rebuilds == 0 {
-		return nil
-	}
-	return steps.Wrap("", words.Capital(narrate.Brokers(o.Rebuilt))+" will be rebuilt in "+words.Partitions(o.Rebuilds)+"; see kafsck predict catchup.")
+	return words.When(o.Rebuilds > 0, words.Capital(narrate.Brokers(o.Rebuilt))+" will be rebuilt in "+words.Partitions(o.Rebuilds)+"; see kafsck predict catchup.")
 }

@@ -26,6 +26,8 @@ type Paths struct {
 	Ambiguous map[string]bool
 	// ServerLogs is set if --server-log was given.
 	ServerLogs bool
+	// Acks is zero unless the run answers for the records of --acks.
+	Acks AckFiles `cbor:",omitzero"`
 	// Stopped is set if --stopped was given.
 	Stopped bool
 	// Down and Freed are the values of --down and --freed.
@@ -96,6 +98,12 @@ type Paths struct {
 	QuickBundles bool
 	// Unfinished are the interrupted repairs among the inputs.
 	Unfinished []runbook.Unfinished `json:"-"`
+}
+
+// AckFiles names the acks files that were used, and counts their records.
+type AckFiles struct {
+	Name    string
+	Records int
 }
 
 // PartitionLabel names a partition. It adds the topic id or cluster if several partitions have that name.

@@ -76,7 +76,7 @@ func (s *lossScreen) show(p *model.Partition) ui.Task {
 	}
 	c := s.Headed(level, headline)
 	c.Rows, c.Empty = lossRows(p, list), "No record is missing from the leader's log."
-	c.Details = func(row int) narrate.Lines { return lossDetails(s.Session, p, list[row].loss) }
+	c.Details = func(row int) narrate.Lines { return lossDetails(s.Session, p, list[row]) }
 	c.Open = func(row int, ctl ui.Control) { s.openLost(list[row], ctl) }
 	return s.Show(c)
 }
@@ -159,9 +159,13 @@ func lossJSON(p *model.Partition, x listedLoss) any {
 }
 
 // lossDetails returns the evidence for a loss, and the command that shows its records.
-func lossDetails(w *state.Session, p *model.Partition, l *model.Loss) (d narrate.Lines) {
+func lossDetails(w *state.Session, p *model.Partition, x listedLoss) (d narrate.Lines) {
+	l := x.loss
+	if x.leads != nil {
+		l = &narrate.Predicted([]model.Loss{*l})[0]
+	}
 	d.Add("records", narrate.LossLine(p.Topic, l)+words.If(l.Counts(), "", ": "+narrate.NeverCommitted))
-	d = append(d, narrate.LossProof(l, false)...)
+	d = append(d, narrate.LossProof(l)...)
 	d.Add("groups", l.GroupsUnknown)
 	if verdict.BundleScope(w.Source.Incident.Case) == "" { // dump reads no bundles
 		d.Add("next", narrate.DumpLoss(w.Typed, p, l))

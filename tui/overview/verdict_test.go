@@ -11,7 +11,7 @@ import (
 func TestCutKeepsWholeClauses(t *testing.T) {
 	const text = "LOST: 40 records; still on brokers 1 and 3; plus 504 aborted records"
 	for width, want := range map[int]string{
-		42: "LOST: 40 records; still on …",
+		42: "LOST: 40 records; …",
 		50: "LOST: 40 records; still on brokers 1 and 3; …",
 	} {
 		if got := wordsThatFit(text, " …", width, 1); got != want {

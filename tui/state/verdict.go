@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/words"
 	"kafsck/repair/plan"
@@ -37,7 +38,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		return append(lines, narrate.Line{Text: "Nothing found" + progress + "."})
 	}
 	back := narrate.WayBack{Remains: &v.Remains}
-	headlines := narrate.Headlines(v)
+	headlines := narrate.InReadingOrder(narrate.Headlines(v))
 	// With several kinds of missing records, the sentences would fill the screen. The table names who holds the records.
 	brief := len(headlines) > 1 && headlines[1].Class >= verdict.Repairable
 	for i, h := range headlines {
@@ -156,26 +157,49 @@ func (w *Session) showsSteps() bool {
 	return w.Complete && !(w.preliminary && w.Steps().Has(steps.Start))
 }
 
-// Details returns the verdict, the summary rows that the text verdict prints below each headline about losses, and all
-// steps.
+// Details returns the verdict, the summary rows that the text verdict prints below each headline, and all steps.
 func (w *Session) Details() (lines []string) {
 	v := w.verdict()
 	_, reported := narrate.WhatHappened(v)
-	for _, l := range slices.Concat(w.Statements(), w.ScopeNote()) {
+	holds := lists.Filter(w.Warnings(), func(l narrate.Line) bool { return l.Label != "" }) // the steps have the others
+	if text := narrate.ForcedElection(v); text != "" && !w.Steps().Has(steps.Elect) {
+		holds = append(holds, narrate.Line{Text: "DO NOT " + text})
+	}
+	for _, l := range slices.Concat(holds, w.Statements(), w.ScopeNote()) {
 		lines = append(lines, l.Text)
 	}
-	for _, h := range narrate.Headlines(v) {
-		if h.Class >= verdict.Repairable {
+	for _, h := range narrate.InReadingOrder(narrate.Headlines(v)) {
+		rows := summaryOf(v, h, reported)
+		if len(rows) > 0 {
 			lines = append(lines, "", h.Word)
-			for _, l := range narrate.LossSummary(v, h.Class, reported, math.MaxInt) {
-				lines = append(lines, fmt.Sprintf("  %-11s  %s", l.Label, l.Text))
-			}
+		}
+		for _, l := range rows {
+			lines = append(lines, fmt.Sprintf("  %-11s  %s", l.Label, l.Text))
 		}
 	}
 	if w.Source == nil {
 		return lines
 	}
 	return append(lines, w.stepLines()...)
+}
+
+// summaryOf returns the rows below a headline.
+func summaryOf(v *verdict.Case, h narrate.Headline, reported []verdict.Event) (rows narrate.Lines) {
+	switch {
+	case h.Class >= verdict.Repairable:
+		return narrate.LossSummary(v, h.Class, reported, math.MaxInt)
+	case h.Class == verdict.NoLeader || h.Class == verdict.LosesAnyway:
+		rows.Add("offline", narrate.AffectedNames(&v.Offline.Affected)+words.Prefixed(", ", narrate.OfflineSince(&v.Offline)))
+		rows.Add("", narrate.AwaitedBrokers(&v.Offline))
+	case h.Class == verdict.Undetermined && !h.StartWarning:
+		for _, question := range narrate.InputQuestions(&v.Doubts) {
+			rows.Add("question", question)
+		}
+		if v.Crashes.Open() && len(v.BeforeRepair) == 0 {
+			rows.Add("question", narrate.CrashQuestion(v.Crashes.List(), false)+" "+narrate.CrashRisk)
+		}
+	}
+	return rows
 }
 
 // stepLines lays out the steps. Those that follow the creation of the incident's folder are only named, because their
@@ -222,21 +246,40 @@ func (w *Session) NeedsAttention() bool {
 	return inIncident || hasFinding || warnsOfStart
 }
 
-// Advice returns the brokers to keep stopped and, once all partitions are analysed, the next step.
-func (w *Session) Advice() (lines narrate.Lines) {
-	if w.Source == nil || w.overall.NotCompared() && !w.NeedsAttention() {
+// hasSteps reports whether the steps are of interest. They are not for someone who only browses one disk.
+func (w *Session) hasSteps() bool {
+	return w.Source != nil && (!w.overall.NotCompared() || w.NeedsAttention())
+}
+
+// Warnings returns the brokers that must not be started or stopped, unless a headline has that already.
+func (w *Session) Warnings() (lines narrate.Lines) {
+	if !w.hasSteps() {
 		return nil
 	}
 	list := w.Steps()
+	word, text := runbook.Warning(list)
+	isHeadline := narrate.Headlines(w.verdict())[0].StartWarning
 	for i, s := range list {
-		if s.Kind == steps.KeepStopped {
+		switch {
+		case i == 0 && word != "":
+			lines.At(narrate.LevelWarning, word, words.When(!isHeadline, word+" "+text+"."))
+		case s.Kind == steps.KeepStopped:
 			lines.At(narrate.LevelWarning, "", s.Text)
-		} else if w.showsSteps() && i == list.Next() {
-			lines.Add("", s.Text)
-			lines.Add("", s.Command)
 		}
 	}
 	return lines
+}
+
+// NextStep returns the title of the next step once all partitions are analysed, and otherwise "".
+func (w *Session) NextStep() string {
+	if !w.hasSteps() || !w.showsSteps() {
+		return ""
+	}
+	list := w.Steps()
+	if at := list.Next(); at >= 0 {
+		return list[at].Title
+	}
+	return ""
 }
 
 // Nodes counts the brokers and the dedicated controllers among the inputs.

@@ -19,47 +19,33 @@ func CrashHappened(e *verdict.CrashEvent) string {
 		return "ZooKeeper's data is older than the disks, and it expired the sessions of " + brokerIDs(e.Brokers()) +
 			". That follows a restore of ZooKeeper from a backup, and also a crash of the brokers"
 	}
-	return brokerIDs(e.Brokers()) + " crashed" + crashTime(e) + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
+	return crashOf(e, "crashed") + words.If(e.Recorded, "", ", before a controller noticed (a snapshot of running nodes can look the same)")
 }
 
 // CrashOfPartition describes one crash of a partition.
 func CrashOfPartition(c *model.Crash) string {
-	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.FirstMs(), ToMs: c.TimeMs, Recorded: c.Recorded, NoticedLate: c.NoticedLate, MaybeRestored: c.MaybeRestored}
+	e := verdict.EventOf(nil, c)
 	if e.MaybeRestored {
 		return CrashHappened(&e)
 	}
 	return "no in-sync replica stayed up (" + CrashHappened(&e) + "), so unflushed records may be gone"
 }
 
-// CrashCondition says what settles the doubt that some crashes leave, and what follows from that. If they are not the only
-// reason for doubt, the conclusion covers only them.
-func CrashCondition(events []verdict.CrashEvent, isOnlyDoubt bool) string {
+// CrashQuestion asks what settles the doubt that some crashes leave, and says what follows from either answer. If they are not
+// the only reason for doubt, the conclusion covers only them.
+func CrashQuestion(events []verdict.CrashEvent, isOnlyDoubt bool) string {
 	var ids []int32
 	for _, e := range events {
 		if e.Open > 0 {
 			ids = lists.AppendNew(ids, e.Brokers()...)
 		}
 	}
-	machines := words.Plural(len(ids), "machine that ran %s stayed up, and its", "machines that ran %s stayed up, and their")
+	machines := words.Plural(len(ids), "machine of %s stay up, and its", "machines of %s stay up, and their")
 	conclusion := words.If(isOnlyDoubt, "nothing is lost", "the crash itself lost nothing")
-	return fmt.Sprintf("If the "+machines+" disks did not fail, %s. Check with `uptime`.", words.Named("broker", words.Each(lists.Distinct(ids)), 5), conclusion)
+	return fmt.Sprintf("Did the "+machines+" disks work (see `uptime`)? If so, %s.", words.Named("broker", words.Each(lists.Distinct(ids)), 5), conclusion)
 }
 
-// KilledReplicas is the short form of CrashCondition for partitions with one replica.
-func KilledReplicas(events []verdict.CrashEvent) string {
-	var ids []int32
-	var topics []string
-	for _, e := range lists.Filter(events, func(e verdict.CrashEvent) bool { return e.Open > 0 }) {
-		ids = lists.AppendNew(ids, e.Brokers()...)
-		topics = append(topics, lists.SortedKeys(e.Topics)...)
-	}
-	topics = lists.Distinct(topics)
-	lists.SortStableBy(topics, func(topic string) int { return model.BoolToInt(verdict.IsInternal(topic)) })
-	return fmt.Sprintf("%s crashed with the only replicas of %s. Nothing is lost if the machine stayed up (see `uptime`), and its disks did not fail.",
-		words.Capital(brokerIDs(lists.Distinct(ids))), words.Few(topics, 1))
-}
-
-// CrashEvidence says what may be gone if CrashCondition does not hold, and which further inputs can show it.
+// CrashEvidence continues CrashQuestion with what may be gone otherwise, and which further inputs can show it.
 func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	var inputs []string
 	some := func(is func(verdict.CrashEvent) bool) bool {
@@ -79,29 +65,34 @@ func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	if !serverLogs && some(verdict.CrashEvent.MayHaveTruncated) {
 		inputs = append(inputs, "--server-log FILE")
 	}
-	return "Otherwise unflushed records may be gone" + words.If(len(inputs) == 0, ", which no input shows.", "; "+words.Join(inputs, " or ")+" can show that.")
+	return "If not, unflushed records may be gone" + words.If(len(inputs) == 0, ", which no input shows.", "; "+words.Join(inputs, " or ")+" can show that.")
 }
 
 var settledBy = map[string]string{
-	model.SettledByAcks:       "The acknowledgements show that this lost nothing, apart from any loss that is reported here",
-	model.SettledByTruncation: "The server logs show what was truncated",
-	model.SettledByCleanStart: "The server logs show that the shutdown was clean",
-	model.SettledByMinISR:     "The ISR had been below min.insync.replicas, so no committed record is lost there, but records sent with acks=1 may be",
-	model.SettledByMount:      "Their machines stayed up and their disks stayed mounted, so the kill lost nothing",
-	model.SettledByFlush:      "With flush.messages=1, they had flushed every committed record",
+	model.SettledByAcks:       "the acknowledgements show that the crash lost nothing, apart from any loss that is reported here",
+	model.SettledByTruncation: "the server logs show what was truncated after the crash",
+	model.SettledByCleanStart: "what looks like a crash was a clean shutdown, as the server logs show",
+	model.SettledByMinISR:     "the crash can have lost only records sent with acks=1",
+	model.SettledByMount:      "the kill lost nothing, because the machines stayed up and their disks stayed mounted",
+	model.SettledByFlush:      "the crash lost no committed record, because flush.messages=1 had flushed them all",
 }
 
 // CrashRemarks describes the crashes that acknowledgements, server logs or settings have resolved.
 func CrashRemarks(events []verdict.CrashEvent) (out []string) {
-	settled := map[string]int{}
+	partitions := map[string]int{}
+	topics := map[string][]string{}
 	for _, e := range events {
-		for by, n := range e.FirstSettled {
-			settled[by] += n
+		for x, n := range e.Resolved {
+			partitions[x.By] += n
+			lists.AppendAt(topics, x.By, x.Topic)
 		}
 	}
-	for _, by := range lists.SortedKeys(settled) {
+	other := words.When(slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 }), "other ")
+	for _, by := range lists.SortedKeys(partitions) {
+		names := lists.Distinct(topics[by])
+		lists.SortStableBy(names, func(topic string) int { return model.BoolToInt(verdict.IsInternal(topic)) })
 		if text := settledBy[by]; text != "" {
-			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at the same time. %s.", words.Partitions(settled[by]), text))
+			out = append(out, fmt.Sprintf("In %s of %s, %s.", words.Quantity(partitions[by], other+"partition"), words.Few(names, 2), text))
 		}
 	}
 	return out

@@ -25,19 +25,10 @@ var Causes = map[string]string{
 }
 
 // LossProof says when the lost records were written, which brokers still have them, whether they were committed,
-// why they are lost, and which groups had read them. With brief, it shows fewer proofs and only the names of the
-// groups.
-func LossProof(l *model.Loss, brief bool) (out Lines) {
+// why they are lost, and which groups had read them.
+func LossProof(l *model.Loss) (out Lines) {
 	out = append(written(*l), copyLines(l)...)
-	evidence := sortedEvidence(l.Evidence)
-	for i, e := range evidence {
-		if brief && i == 1 && e.Says == commitment.Yes && l.Committed == commitment.Yes && coversAll(l, evidence[0]) {
-			break // one proof for all the records is enough
-		}
-		if brief && i == 2 && len(l.Evidence) > 3 {
-			out.Add("", "kafsck loss --full shows "+words.Count(len(l.Evidence)-i, "more proof", "more proofs"))
-			break
-		}
+	for i, e := range sortedEvidence(l.Evidence) {
 		out.At(GradeLevel(e.Says).When(i == 0), onFirst(i, "committed"), proofLabel(l, e, i == 0)+cited(e))
 	}
 	if len(l.Evidence) == 0 {
@@ -46,7 +37,17 @@ func LossProof(l *model.Loss, brief bool) (out Lines) {
 	out.Add("acknowledged", acknowledgement(l))
 	out.Add("cause", causeOf(l))
 	out.Add(uncountedLabel, l.Uncounted)
-	return append(out, readers(l, brief)...)
+	return append(out, joinedReaders([]model.Loss{*l})...)
+}
+
+// Predicted returns losses that only an election would cause. They have no cause to tell yet.
+func Predicted(losses []model.Loss) []model.Loss {
+	losses = slices.Clone(losses)
+	for l := range lists.Pointers(losses) {
+		l.Cause = ""
+		l.Election = nil
+	}
+	return losses
 }
 
 // written says in which leader epochs and when the records of some losses were written, if that is known.
@@ -190,19 +191,6 @@ func causeOf(l *model.Loss) string {
 
 // shownReaders is how many groups the text names for one loss. JSON lists all of them.
 const shownReaders = 5
-
-// readers names the consumer groups that had read lost records and, unless brief, the effect on each.
-func readers(l *model.Loss, brief bool) Lines {
-	if !brief || len(l.Groups) == 0 {
-		return joinedReaders([]model.Loss{*l})
-	}
-	var names []string
-	for i := range l.Groups {
-		names = append(names, l.Groups[i].Group)
-	}
-	text := words.Plural(len(names), "group ", "groups ") + words.Some(names, shownReaders)
-	return Lines{{Label: "read by", Text: text + "; kafsck loss says how " + words.Plural(len(names), "it is", "they are") + " affected"}}
-}
 
 // GroupEffect says what happens to a group that had read lost records.
 func GroupEffect(g *model.GroupLoss) string {

@@ -18,13 +18,13 @@ var allGrades = []commitment.Grade{commitment.Yes, commitment.Unknown, commitmen
 // changes. Here each fact appears once, with one row for each set of holders, and one proof.
 func ShortProof(topic string, losses []model.Loss) Lines {
 	return slices.Concat(written(losses...), holderLines(topic, losses), CommitProof(losses),
-		distinctLines("acknowledged", losses, acknowledgement), distinctLines("cause", losses, causeOf), uncountedLines(losses), joinedReaders(losses))
+		distinctLines("acknowledged", losses, acknowledgement), distinctLines("cause", losses, causeOf), UncountedLines(losses), joinedReaders(losses))
 }
 
 const uncountedLabel = "may be more"
 
-// uncountedLines says once for each reason why the count of some losses is a lower bound.
-func uncountedLines(losses []model.Loss) (out Lines) {
+// UncountedLines says once for each reason why the count of some losses is a lower bound.
+func UncountedLines(losses []model.Loss) (out Lines) {
 	for why := range groupBy(losses, func(l *model.Loss) string { return l.Uncounted }).All {
 		out.Add(onFirst(len(out), uncountedLabel), why)
 	}
@@ -52,6 +52,22 @@ func offsetsOf(losses []model.Loss) string {
 		bounds = lostRange{min(bounds.from, r.from), max(bounds.to, r.to)}
 	}
 	return "some of offsets " + bounds.String()
+}
+
+// OffsetsCell gives the offsets of some losses in a table. Of several ranges, it gives only the bounds.
+func OffsetsCell(losses []model.Loss) string {
+	all := LostRanges(losses).ranges
+	if len(all) == 0 {
+		return ""
+	}
+	bounds := all[0]
+	for _, r := range all {
+		bounds = lostRange{min(bounds.from, r.from), max(bounds.to, r.to)}
+	}
+	if slices.ContainsFunc(all, func(r lostRange) bool { return r.to < 0 }) {
+		bounds.to = -1
+	}
+	return words.When(len(all) > 1 && bounds.from >= 0, "within ") + bounds.String()
 }
 
 // extentOf gives the offsets of some losses, and the number of their records.
@@ -182,7 +198,7 @@ func CommitProof(losses []model.Loss) (out Lines) {
 		omitted = omitted || len(proofs) > 1
 	}
 	if omitted {
-		out.Add("", "kafsck loss --full shows the rest of the evidence")
+		out.Add("", "--full with --partition shows the rest of the evidence")
 	}
 	return out
 }

@@ -53,38 +53,57 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 
 // Crashed says who crashed and when, as a sentence without a full stop.
 func Crashed(e *verdict.CrashEvent) string {
-	return words.Capital(brokerIDs(e.Brokers())) + words.If(e.MayBeSnapshot(), " may have crashed", " crashed") + crashTime(e)
+	return words.Capital(crashOf(e, words.If(e.MayBeSnapshot(), "may have crashed", "crashed")))
 }
 
 // WentDown is Crashed for brokers that may have been stopped on purpose.
-func WentDown(e *verdict.CrashEvent) string {
-	return words.Capital(brokerIDs(e.Brokers())) + " went down" + crashTime(e)
+func WentDown(e *verdict.CrashEvent) string { return words.Capital(crashOf(e, "went down")) }
+
+// crashOf gives an order only if the metadata show it.
+func crashOf(e *verdict.CrashEvent, verb string) string {
+	who := brokerIDs(e.Brokers()) + " " + verb
+	switch order := e.InOrder(); {
+	case e.NoticedLate:
+		return who + " between " + words.Time(e.FromMs) + ", when last seen running, and " + words.Time(e.ToMs+999)
+	case len(e.Brokers()) == 1 || e.ToMs-e.FromMs <= sameTimeMs:
+		return who + words.Prefixed(" at ", words.TimeOr(e.FromMs, ""))
+	case order != nil:
+		return inTurn(order, verb)
+	}
+	return who + words.Prefixed(" during ", Span(model.Period{FromMs: e.FromMs, ToMs: e.ToMs}))
 }
 
-func crashTime(e *verdict.CrashEvent) string {
-	if e.NoticedLate {
-		return " between " + words.Time(e.FromMs) + ", when last seen running, and " + words.Time(e.ToMs+999)
+// inTurn says when some brokers went down, which are given in that order. Those that went down together get no order.
+func inTurn(down []model.Downtime, verb string) string {
+	var turns [][]int32
+	for i, x := range down {
+		if i == 0 || x.TimeMs-down[i-1].TimeMs > sameTimeMs {
+			turns = append(turns, nil)
+		}
+		last := &turns[len(turns)-1]
+		*last = lists.Distinct(append(*last, x.Broker))
 	}
-	return inTurn(len(e.Brokers()), e.FromMs, e.ToMs)
+	firstMs := down[0].TimeMs
+	if len(turns) == len(down) && len(down) > 1 {
+		return words.Named("broker", words.Each(slices.Concat(turns...)), shownTurns) + " " + verb + " one after the other, from " + words.Time(firstMs)
+	}
+	text := brokerIDs(turns[0]) + " " + verb + words.Prefixed(" at ", words.TimeOr(firstMs, ""))
+	for i, ids := range turns[1:] {
+		if i == shownTurns-1 {
+			return text + ", then others"
+		}
+		text += ", then " + brokerIDs(ids)
+	}
+	return text
 }
 
-// inTurn says when some brokers went down, given the times of the first and the last.
-func inTurn(brokers int, firstMs, lastMs int64) string {
-	if brokers > 1 && lastMs-firstMs > sameTimeMs {
-		return " one after the other, from " + words.Time(firstMs)
-	}
-	return words.Prefixed(" at ", words.TimeOr(firstMs, ""))
-}
+const shownTurns = 5
 
 // ElectionStory describes an unclean election in the order of cause and effect: which brokers went down, and which then
 // took over.
 func ElectionStory(e *verdict.Event) (text string) {
-	if n := len(e.Down); n > 0 {
-		var ids []string
-		for _, x := range e.Down {
-			ids = append(ids, fmt.Sprint(x.Broker))
-		}
-		text = words.Capital(words.Named("broker", ids, 5)) + " went down" + inTurn(n, e.Down[0].TimeMs, e.Down[n-1].TimeMs) + ". "
+	if len(e.Down) > 0 {
+		text = words.Capital(inTurn(e.Down, "went down")) + ". "
 	}
 	return text + fmt.Sprintf("Broker %d was elected uncleanly in %s%s%s.", e.Leader, words.Partitions(max(e.Elected, e.Partitions)),
 		words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)), words.Prefixed(", and ", lostShare(e)))

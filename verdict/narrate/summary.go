@@ -13,23 +13,26 @@ import (
 )
 
 // LossSummary returns the rows below the headline for a class of missing records, most important first. They name at
-// most the given number of causes, and omit an only cause that is in reported.
+// most the given number of causes, and omit an only cause that is in reported. The first two name the topics, and say who has the
+// records.
 func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, causes int) (rows Lines) {
 	rows.Add("topics", worstTopics(v, k))
 	if k < verdict.MaybeLost {
 		rows.Add("recoverable", RecoverableProse(*v.Totals(k)))
 		return rows
 	}
-	rows.Add("keys", LostKeys(v.Gone))
+	rows.Add("recoverable", RecoverableProse(v.Gone)+otherDisks(v.Advice.AskFor))
+	if span := Span(v.Times.Replay()); span != "" && !v.Gone.HoldsAll() {
+		rows.Add("written", span+replayAdvice(v))
+	} else if v.Gone.HoldsAll() {
+		rows.Add("written", Span(v.Times.Held))
+	}
 	if events := v.Events(); len(events) != 1 || !slices.ContainsFunc(reported, events[0].Same) {
 		rows = append(rows, CauseRows(events, causes)...)
 	}
-	rows.Add("recoverable", RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
+	rows.Add("keys", LostKeys(v.Gone))
 	if before, onsetMs := v.GoneBefore(); before.Partitions > 0 {
 		rows.Add("earlier", "of these, "+before.Phrase()+" went missing before the newest fault, which began at "+words.Time(onsetMs))
-	}
-	if span := Span(v.Times.Replay()); span != "" && !v.Gone.HoldsAll() {
-		rows.Add("written", span+replayAdvice(v))
 	}
 	if v.Gone.HoldsAll() && v.Gone.InternalOnly > 0 {
 		rows.Add("internal", "Kafka's own topics may have lost more, which no application has to send again")
@@ -74,14 +77,25 @@ func replayAdvice(v *verdict.Case) string {
 	return ": " + words.When(v.Gone.Recoverable.Ranges > 0, "after the restore, ") + "replay from upstream what " + lack
 }
 
-// worstTopics names the topics that lack most: "orders (4,336 records), ledger (20+ records) and 3 more".
+// worstTopics names the topics that lack most: "orders (4,336 records), ledger (20+) and 3 more".
 func worstTopics(v *verdict.Case, k verdict.Class) string {
 	var names []string
-	for _, t := range v.TopicsOf(k) {
+	for i, t := range v.TopicsOf(k) {
 		lost := t.Lost()
-		names = append(names, visible.Clip(t.Name, 44)+words.If(lost.Records > 0, " ("+lost.Cell()+words.Plural(lost.Records, " record)", " records)"), ""))
+		unit := words.When(i == 0, words.Plural(lost.Records, " record", " records"))
+		names = append(names, visible.Clip(t.Name, verdict.LongestName)+words.When(lost.Records > 0, " ("+lost.Cell()+unit+")"))
 	}
-	return words.Some(names, 3)
+	return asManyAsFit(names)
+}
+
+// asManyAsFit lists the items that two lines of a summary have room for, and counts the others.
+func asManyAsFit(items []string) string {
+	const room = 140
+	n, width := 0, 0
+	for ; n < len(items) && width+visible.Width(items[n]) <= room; n++ {
+		width += visible.Width(items[n] + ", ")
+	}
+	return words.Few(items, max(n, 1))
 }
 
 // EventProse names the cause of an event and counts its partitions.
