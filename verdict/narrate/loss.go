@@ -159,11 +159,6 @@ func repairableProse(losses []model.Loss) string {
 	return ". They are intact on " + Brokers(refs) + ", and kafsck repair plan restores them from there"
 }
 
-// LossCells returns one loss as the cells of a table row.
-func LossCells(topic string, l *model.Loss) []string {
-	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), WrittenIn(*l), "committed: " + string(l.Committed), HeldBy([]model.Loss{*l})}
-}
-
 // HeldBy names the brokers that still have the lost records. If there are several losses, it ignores those that were
 // never committed.
 func HeldBy(losses []model.Loss) string {
