@@ -194,10 +194,14 @@ func (o *operator) wantDone() error {
 			o.result.Violate("step/needless-restore", "nothing is lost, but the steps send %v of %s again", p.Records[p.Original(at)], p.Name)
 		}
 	}
+	last := len(o.outputs) - 1
+	if o.lastStep.Kind == "close" && last > 0 { // After DONE, that step only records the crash of an only replica.
+		last--
+	}
 	verdicts, err := historytest.Lines[struct {
 		Headline string
 		Done     bool
-	}](o.outputs[len(o.outputs)-1], "verdict")
+	}](o.outputs[last], "verdict")
 	switch {
 	case len(verdicts) == 0:
 		o.result.Violate("step/not-done", "nothing is lost, but the steps end without a verdict, at: %s %s", o.lastStep.Text, o.lastStep.Command)
