@@ -169,7 +169,7 @@ func TestSummaryOfAList(t *testing.T) {
 
 	s = opened(t, 80, 24, fixture.Unpack(t, "unclean-election/stage-b"))
 	s.keys("r", "=").sees("The lost records of topic unclean-demo: 100 records", "producer 0").keys("x").sees("kafsck stats --lost --topic unclean-demo")
-	s.keys("esc", "enter").sees("100 records of producer 0 in the lost records")
+	s.keys("esc", "enter").sees("100 records of producer 0 in the lost records").keys("x").sees("kafsck grep --where", "--lost")
 }
 
 func TestSummaryOfSeveralTopics(t *testing.T) {

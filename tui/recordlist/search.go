@@ -88,6 +88,9 @@ func (s *searchScreen) Command() string {
 		leastBytes = lists.Last(s.rows).record.Len
 	}
 	verb, args := q.command(leastBytes)
+	if verb == "dump" && s.area != nil && (s.area.isLost || s.area.isTopic) { // dump would show each record once for every replica
+		verb, args = "grep", []string{"--where", lists.Last(args), ""}
+	}
 	return s.subject().commandOn(verb, args)
 }
 

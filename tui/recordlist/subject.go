@@ -42,7 +42,10 @@ func (s subject) where() string {
 // commandOn returns the command of a verb on these logs.
 func (s subject) commandOn(verb string, args []string) string {
 	flags := slices.Concat(s.session.SchemaFlags(), args)
-	if s.area == nil {
+	if s.area != nil && s.area.isLost {
+		flags = append(flags, "--lost")
+	}
+	if s.area == nil || s.area.isLost {
 		return s.session.Command(verb, append(flags, s.session.Flags(s.scope)...)...)
 	}
 	var paths []string

@@ -61,9 +61,6 @@ func (s *summaryScreen) Command() string {
 	if condition := q.asCondition(""); condition != "" {
 		args = []string{"--where", condition}
 	}
-	if s.area != nil && s.area.isLost {
-		return s.session.Command("stats", slices.Concat(s.session.SchemaFlags(), []string{"--lost"}, args, s.session.Flags(s.scope))...)
-	}
 	return s.commandOn("stats", args)
 }
 
