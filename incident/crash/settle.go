@@ -176,8 +176,10 @@ func (j judge) acksCover(end *int64) bool {
 	if acks.Complete || end == nil {
 		return acks.Complete
 	}
-	// The last offset may be a transaction marker, which is not acknowledged.
-	return len(acks.Of(j.Name, 0, *end+1)) > 0 && len(acks.Of(j.Name, *end-2, math.MaxInt64)) > 0
+	// The last offset may be a transaction marker, which is not acknowledged. A list that begins only there, such as one of the
+	// missing records, does not show that anybody was logging.
+	last := *end - 2
+	return len(acks.Of(j.Name, 0, max(last, 1))) > 0 && len(acks.Of(j.Name, last, math.MaxInt64)) > 0
 }
 
 // lossShownBy reports whether a kind of evidence shows a loss that begins at the offset from. If from is nil, any loss
