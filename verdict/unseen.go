@@ -11,7 +11,7 @@ import (
 // Unseen names the files that no input can have any more. Records that only they had have left no trace, so more may
 // be lost than any range shows.
 type Unseen struct {
-	// DeadBrokers are the brokers whose disks are dead.
+	// DeadBrokers are the brokers whose disks are dead, or were replaced while no other replica was in sync.
 	DeadBrokers []int32 `json:"deadBrokers,omitempty"`
 	// Topics are the deleted topics of which a broker had already removed a replica.
 	Topics []string `json:"topics,omitempty"`
@@ -26,7 +26,9 @@ func (u *Unseen) Add(p *model.Partition) {
 	if cl == nil {
 		return
 	}
-	for _, id := range cl.Dead {
+	// A new disk in the only broker that may lead hides as much as a dead one, also once it has got a copy of a shorter replica.
+	replaced := lists.Filter(p.EmptyLeaders(), cl.HasUnusedDisk)
+	for _, id := range slices.Concat(cl.Dead, replaced) {
 		mayHaveHadReplicas := cl.State == nil || cl.IsBroker(id)
 		if mayHaveHadReplicas && !slices.Contains(u.DeadBrokers, id) {
 			u.DeadBrokers = lists.Distinct(append(u.DeadBrokers, id))
