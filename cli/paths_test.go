@@ -39,8 +39,8 @@ func TestEveryCommandTakesEveryFormOfPath(t *testing.T) {
 	write(t, properties, "log.dirs="+strings.Join(glob(t, disks, "broker-*"), ",")+"\n")
 	// These forms have no records, or are not named as a repair needs them.
 	refusing := map[string][]string{
-		"*/orders-0/leader-epoch-checkpoint": {"export", "grep", "repair plan"},
-		"*/replication-offset-checkpoint":    {"export", "grep", "repair plan"},
+		"*/orders-0/leader-epoch-checkpoint": {"export", "grep", "stats", "repair plan"},
+		"*/replication-offset-checkpoint":    {"export", "grep", "stats", "repair plan"},
 		"server.properties":                  {"repair"},
 	}
 	forms := map[string][]string{"folder": {disks}, "server.properties": {properties}}

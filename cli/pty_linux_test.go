@@ -163,7 +163,7 @@ func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 	part := filepath.Join(dir, "broker-1", "unclean-demo-0")
 	runs := [][]string{
 		{dir}, {"verdict", dir}, {"ls", dir}, {"check", dir}, {"diff", dir}, {"loss", dir}, {"epochs", dir}, {"history", dir}, {"txns", dir}, {"groups", dir}, {"usage", dir},
-		{"dump", part}, {"grep", "-c", "base", part}, {"explain", "batch-crc-mismatch"}, {"demo"}, {"completion", "bash"}, {"--help"}, {"tui", "--help"}, {"--version"}, {"nonsense"},
+		{"dump", part}, {"stats", part}, {"grep", "-c", "base", part}, {"explain", "batch-crc-mismatch"}, {"demo"}, {"completion", "bash"}, {"--help"}, {"tui", "--help"}, {"--version"}, {"nonsense"},
 		{"predict", "start", dir}, {"predict", "leader", dir}, {"predict", "catchup", dir}, {"ls", "--json", dir}, {"repair", "--help"}, {"recover", "--help"}, {"manifest", dir}, {"salvage", dir}, {},
 		{"collect", filepath.Join(dir, "broker-1"), "--out", filepath.Join(t.TempDir(), "1.kafsck")},
 		{"report", dir, "--out", filepath.Join(t.TempDir(), "report.html")}, {"merge", filepath.Join(dir, "absent.jsonl")},

@@ -48,24 +48,28 @@ func newLedBroker(t *testing.T, recording string) *ledBroker {
 	script := fmt.Sprintf(`#!/bin/sh
 cd %q
 case "$*" in *--version*) echo %q; exit;; esac
-case "$*" in *batches*) echo >> starts; while read -r question; do echo "$question" > questions; /bin/cat batches; done; exit;; esac
+case "$*" in *batches*) echo >> starts; while read -r question; do echo "$$ $question" > questions; done; exit;; esac
 read -r question
 exec /bin/cat answer
 `, b.bin, fmt.Sprint("kafsck-restore ", buildinfo.This()))
 	must(t, os.WriteFile(filepath.Join(b.bin, "kafsck-restore"), []byte(script), 0o755))
 	t.Setenv("PATH", b.bin)
 	must(t, syscall.Mkfifo(filepath.Join(b.bin, "questions"), 0o600))
-	must(t, syscall.Mkfifo(filepath.Join(b.bin, "batches"), 0o600))
 	questions := sure(os.OpenFile(filepath.Join(b.bin, "questions"), os.O_RDWR, 0))
 	t.Cleanup(func() { questions.Close() })
 	go b.serve(json.NewDecoder(questions))
 	return b
 }
 
-// serve answers until the test ends. If it fails, the program has no answer, which the test then sees.
+// serve answers until the test ends, on the standard output of the process that has asked. If it fails, the program has no answer,
+// which the test then sees.
 func (b *ledBroker) serve(questions *json.Decoder) {
-	for q := new(restorecall.BatchQuestion); questions.Decode(q) == nil; q = new(restorecall.BatchQuestion) {
-		w, err := os.OpenFile(filepath.Join(b.bin, "batches"), os.O_WRONLY, 0)
+	for {
+		pid, q := 0, new(restorecall.BatchQuestion)
+		if questions.Decode(&pid) != nil || questions.Decode(q) != nil {
+			return
+		}
+		w, err := os.OpenFile(fmt.Sprintf("/proc/%d/fd/1", pid), os.O_WRONLY, 0)
 		if err != nil {
 			return
 		}

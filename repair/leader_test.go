@@ -54,6 +54,7 @@ func planWithLeader(t *testing.T, own, leaders, policy string) string {
 
 func TestPatchFromLeader(t *testing.T) {
 	const intact = "0-9 10-19 | 20-29 30-39 | 40-49 50-59 clean"
+	const replaced = "0-9 10-19 | 20-29(key=a) 30-39(key=a) | 40-49(key=a) 50-59 clean"
 	for _, c := range []struct{ rule, own, leader, policy, want string }{
 		{"only the segment changes", "0-9 10-19 | 20-29! 30-39 | 40-49 50-59 recovery=60 clean", intact, "delete", "compose 20.log"},
 		{"two holes", "0-9! 10-19 | 20-29 30-39 | 40-49! 50-59 clean", intact, "delete", "compose .log, compose 40.log"},
@@ -76,11 +77,12 @@ func TestPatchFromLeader(t *testing.T) {
 		{"a gap above the cleaner's offset", "0-9 10-19 | 40-49 50-59 cleaner=10 clean", intact, "compact", "compose 20.log"},
 		{"two of them", "0-9 | 20-29 | 40-49 50-59 cleaner=10 clean", intact, "compact", "compose 10.log, compose 30.log"},
 		{"all of a hole is filled, and not only its damaged batch", "0-9 | 20-29! 30-39 | 40-49 cleaner=10 clean", intact, "compact", "compose .log, compose 20.log"},
-		{"a gap below the cleaner's offset is its work", "0-9 10-19 | 40-49 50-59 cleaner=40 clean", intact, "compact", ""},
+		{"a gap below the cleaner's offset is its work", "0-9 10-19 | 40-49(key=a) 50-59 cleaner=40 clean", replaced, "compact", ""},
+		{"unless the leader has a key's latest value there", "0-9 10-19 | 40-49 50-59 cleaner=40 clean", intact, "compact", "cleaned"},
 		{"an empty segment is not, if the leader has a key's latest value there", "0-4 |5 | 10-19 | 20-29 cleaner=20 clean", "0-4 | 5-9 | 10-19 | 20-29", "compact", "cleaned"},
 		{"a later value here explains it", "0-4 |5 | 10-19 | 20-29(key=a) cleaner=20 clean", "0-4 | 5-9(key=a) | 10-19 | 20-29(key=a)", "compact", ""},
 		{"so does a tombstone that has expired here", "0-4 |5 | 11-19 | 20-29 cleaner=20 clean", "0-4 | 5-9(key=a) | 10(key=a,value=null) 11-19 | 20-29", "compact", ""},
-		{"a gap is also the work of a cleaning that has not finished", "0-9 10-19 | 40-49 50-59 cleaner=10 clean [file 00000000000000000020.log.deleted zeros=0]", intact, "compact", ""},
+		{"a gap is also the work of a cleaning that has not finished", "0-9 10-19 | 40-49(key=a) 50-59 cleaner=10 clean [file 00000000000000000020.log.deleted zeros=0]", replaced, "compact", ""},
 		{"a follower copies the gaps of its leader", "0-9 10-19 | 40-49 50-59 cleaner=0 clean", "0-9 10-19 | 40-49 50-59", "compact", ""},
 		{"no patch lies below a cleaned batch", "0-9 | 20-29 30-39(deltas=0+9) | 40-49 cleaner=0 clean", intact, "compact", "cleaned"},
 		{"nor does one take a part of a hole", "0-9 10-19 | 40-49 50-59 cleaner=10 clean", "0-9 10-19 | 30-39 | 40-49 50-59", "compact", "cleaned"},

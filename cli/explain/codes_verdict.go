@@ -83,6 +83,13 @@ var verdictGroups = []group{
 		{"later-record", "A later record of the same log is committed, so these are committed too."},
 		{"damaged-batch", "A replica has batches at these offsets, but they are damaged and cannot be exported."},
 	}},
+	{"what has become of an acknowledged record", "model.AckFate", []entry{
+		{"on-leader", "The leader has it."},
+		{"other-copy", "Only another copy has it."},
+		{"removed", "Retention, compaction or a deletion has rightly removed it."},
+		{"gone", "No copy among the inputs has it."},
+		{"unknown", "The inputs do not show what has become of it."},
+	}},
 	{"cause of a loss", "model.Cause", []entry{
 		{"lost-disks", "The replicas that had all records lost their disks before another one had caught up."},
 		{"unknown", "The inputs do not show why the records are missing."},
