@@ -64,7 +64,9 @@ func (b *bench) pressAll(command []string, note func(keyPress, cost)) error {
 		return err
 	}
 	defer t.close(cancel + "q")
-	isVerified := func() bool { return (t.shows("1 partition · ")() || t.shows(" partitions · ")()) && !t.shows("quick verdict")() && t.idle() }
+	isVerified := func() bool {
+		return (t.shows("1 partition · ")() || t.shows(" partitions · ")()) && !t.shows("quick verdict")() && t.idle()
+	}
 	if _, err := t.until("the verdict", 5*time.Minute, isVerified); err != nil {
 		return err
 	}
