@@ -48,7 +48,7 @@ func newLedBroker(t *testing.T, recording string) *ledBroker {
 	script := fmt.Sprintf(`#!/bin/sh
 cd %q
 case "$*" in *--version*) echo %q; exit;; esac
-case "$*" in *batches*) echo >> starts; while read -r question; do echo "$$ $question" > questions; done; exit;; esac
+case "$*" in *batches*) echo >> starts; exec 3>&1; while read -r question; do echo "$$ $question" > questions; done; exit;; esac
 read -r question
 exec /bin/cat answer
 `, b.bin, fmt.Sprint("kafsck-restore ", buildinfo.This()))
@@ -69,7 +69,7 @@ func (b *ledBroker) serve(questions *json.Decoder) {
 		if questions.Decode(&pid) != nil || questions.Decode(q) != nil {
 			return
 		}
-		w, err := os.OpenFile(fmt.Sprintf("/proc/%d/fd/1", pid), os.O_WRONLY, 0)
+		w, err := os.OpenFile(fmt.Sprintf("/proc/%d/fd/3", pid), os.O_WRONLY, 0)
 		if err != nil {
 			return
 		}

@@ -89,7 +89,7 @@ func MetadataStatus(h *history.History) Status {
 	if h.State == nil {
 		return StatusOf(len(h.Unreadable()) > 0, false)
 	}
-	problem := len(h.State.Gaps) > 0
+	problem := h.HasGap()
 	for i := range h.Copies {
 		c := &h.Copies[i]
 		problem = problem || c.Line.ForkAt >= 0 || len(c.Log.Damaged)+c.Log.DamagedDropped > 0

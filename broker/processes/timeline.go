@@ -74,14 +74,19 @@ func (t Timeline) At(broker int32, offset int64) *Run {
 	return lists.LastOrNil(lists.Through(t[broker], offset, func(r *Run) int64 { return r.Registered.Offset }))
 }
 
+// IsDownDated reports whether Down has the time of its event. A snapshot shows only that the process had gone down by then.
+func (r *Run) IsDownDated(state *clusterstate.State) bool {
+	isFromSnapshot := func(e kraft.BrokerEvent) bool { return e.FromSnapshot }
+	return !slices.ContainsFunc(state.Brokers[r.Broker].EventsIn(r.Down.Offset, r.Down.Offset), isFromSnapshot)
+}
+
 // wouldRecordShutdown reports whether the metadata would show a controlled shutdown of a process.
 // They cannot if the controllers were shut down first, as happens to the last of the combined
 // nodes when a cluster is stopped node by node.
 func (t Timeline) wouldRecordShutdown(state *clusterstate.State, log *kraft.Log, run *Run) bool {
 	if log == nil {
 		// ZooKeeper's log shows whether the broker closed its session. A snapshot does not.
-		isFromSnapshot := func(e kraft.BrokerEvent) bool { return e.FromSnapshot }
-		return !slices.ContainsFunc(state.Brokers[run.Broker].EventsIn(run.Down.Offset, run.Down.Offset), isFromSnapshot)
+		return run.IsDownDated(state)
 	}
 	canRecord := func(f kraft.FeatureChange) bool { return f.Level >= recordsShutdowns && f.Offset <= run.Down.Offset }
 	if !slices.ContainsFunc(log.Features["metadata.version"], canRecord) {

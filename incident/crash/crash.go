@@ -352,7 +352,9 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 				if run.Down.Recorded() && run.Down.TimeMs > 0 {
 					seenMs, isLate := clusterstate.LastSeenMs(j.cluster.State, j.cluster.Timing, run.Registered.Offset, run.Down.Offset, run.Down.TimeMs)
 					c.LeadMs = max(c.LeadMs, ms-seenMs)
-					c.Down = append(c.Down, model.Downtime{Broker: b, TimeMs: seenMs})
+					if run.IsDownDated(j.cluster.State) {
+						c.Down = append(c.Down, model.Downtime{Broker: b, TimeMs: seenMs})
+					}
 					c.NoticedLate = c.NoticedLate || isLate
 				}
 			}

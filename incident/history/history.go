@@ -170,6 +170,15 @@ func (h *History) Unreadable() (out []model.BrokerRef) {
 // within reports whether a time lies in the window; an unknown one does.
 func (h *History) within(ms int64) bool { return ms < 0 || h.FromMs <= ms && ms < h.ToMs }
 
+// HasGap reports whether records of the metadata are missing. Those between an earlier copy of the cluster and this one have only
+// expired.
+func (h *History) HasGap() bool {
+	return slices.ContainsFunc(h.State.Gaps, func(g kraft.Gap) bool {
+		beginsBefore := func(c model.MetadataDir) bool { return c.Log.StartOffset < g.To }
+		return len(h.Cluster.EarlierMetadata) == 0 || slices.ContainsFunc(h.Cluster.MetadataCopies, beginsBefore)
+	})
+}
+
 // Windowed reports whether only a part of the time was asked for.
 func (h *History) Windowed() bool { return h.FromMs > 0 || h.ToMs < math.MaxInt64 }
 
