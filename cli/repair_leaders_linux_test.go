@@ -34,7 +34,7 @@ type ledBroker struct {
 	intact map[string]string
 
 	mu sync.Mutex
-	// refusals are the endings of the next fetches.
+	// refusals are the endings of the next fetches. The samples of a compacted log's gaps do not count as such.
 	refusals []restorecall.Outcome
 	fetches  int
 }
@@ -74,7 +74,11 @@ func (b *ledBroker) serve(questions *json.Decoder) {
 			return
 		}
 		b.mu.Lock()
-		if b.fetches++; b.fetches <= len(b.refusals) {
+		isFetch := q.SampleBytes == 0
+		if isFetch {
+			b.fetches++
+		}
+		if isFetch && b.fetches <= len(b.refusals) {
 			_ = restorecall.WriteEnding(w, restorecall.Ending{Outcome: b.refusals[b.fetches-1], Failure: "a refusal"})
 		} else {
 			_ = b.leader.Answer(w, q)
