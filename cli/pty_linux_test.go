@@ -184,7 +184,7 @@ func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 
 // TestVerbsOfThePTYTest: a verb that is new must stand in the test above.
 func TestVerbsOfThePTYTest(t *testing.T) {
-	known := "verdict ls check diff loss epochs history txns groups usage dump grep explain demo completion predict repair recover salvage prestart manifest export collect report merge tui help"
+	known := "verdict ls check diff loss epochs history txns groups usage dump grep stats explain demo completion predict repair recover salvage prestart manifest export collect report merge tui help"
 	for _, c := range newRootCommand(&console.App{}).Commands() {
 		if !strings.Contains(" "+known+" ", " "+c.Name()+" ") {
 			t.Errorf("add %s to onlyTheBrowserTouchesTheTerminal", c.Name())
