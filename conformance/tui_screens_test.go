@@ -279,7 +279,7 @@ func (x *terminal) checkKeys(listed []string) {
 func (lab *browserLab) checkTwin(t *testing.T, x *terminal, s *browserScreen) {
 	t.Helper()
 	screen := x.screen()
-	shown := x.press("x").sees("Equivalent command", "y copies it")
+	shown := x.press("x").sees("Equivalent command", "y copies")
 	command := x.finds(shown, `^ (kafsck .*\S)\s*$`)[0]
 	x.press("Escape").until("the screen again", func(s string) bool { return !strings.Contains(s, "Equivalent command") })
 
