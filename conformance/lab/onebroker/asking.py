@@ -53,7 +53,7 @@ class AskingOperator(Operator):
                 if "condition" in step and not self.cure(step):
                     break
                 steps = self.go_on(words[1:])
-            elif step["kind"] == "restore":
+            elif words[:1] == ["kafsck-restore"]:
                 self.restore(words[1:])
             elif self.has_started and words[:2] == ["kafsck", "--quick"]:
                 self.await_verdict(words[1:])
