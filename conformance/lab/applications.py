@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
-from kafkalab import HERE
+from launcher import HERE
 from loadlab import TIMEOUT, LoadCluster
 from secured import Security
 

@@ -20,7 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from drill.batch import parse_seeds
-from kafkalab import HERE
+from launcher import HERE
 
 ROOT = Path(HERE).parent.parent
 RESULTS = {"PASSED": 0, "WRONG": 1, "LAB FAILED": 2}

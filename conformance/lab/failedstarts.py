@@ -16,7 +16,8 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import account
-from kafkalab import HERE, Cluster, random_id
+from kafkalab import Cluster, random_id
+from launcher import HERE
 
 METADATA = "__cluster_metadata-0"
 

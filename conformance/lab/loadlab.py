@@ -259,4 +259,3 @@ def prepared(out: Path, libs: Path, jvm: Jvm, shape: Shape, port: int, unclean: 
     finally:
         lab.down()
         lab.save_logs(out)
-    jvm.save_archive()

@@ -22,7 +22,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kafkalab import HERE, Cluster
+from kafkalab import Cluster
+from launcher import HERE
 
 CLIENTS = ("orders", "state", "table", "copier")
 PARTITIONS = {"orders": 3, "mirror": 2, "state": 2, "ledger": 1}

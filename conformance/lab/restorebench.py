@@ -13,7 +13,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from kafkalab import Cluster, java_bin
+from kafkalab import Cluster
+from launcher import java_bin
 
 PUT_BACK = Path(__file__).resolve().parent.parent / "java" / "PutBack.java"
 

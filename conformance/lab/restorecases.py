@@ -18,7 +18,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from kafkalab import Cluster, java_bin
+from kafkalab import Cluster
+from launcher import java_bin
 
 JAVA = Path(__file__).resolve().parent.parent / "java"
 PASSWORD = "store-secret"

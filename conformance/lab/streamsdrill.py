@@ -307,7 +307,6 @@ class Drill:
         finally:
             apps.kill()
             self.lab.close()
-            self.jvm.save_archive()
 
 
 def main() -> None:

@@ -10,7 +10,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from kafkalab import HERE, Cluster
+from kafkalab import Cluster
+from launcher import HERE
 
 Json = dict[str, Any]
 REQUESTS = {"API_VERSIONS", "METADATA", "DESCRIBE_CONFIGS", "LIST_OFFSETS", "OFFSET_FOR_LEADER_EPOCH", "DESCRIBE_LOG_DIRS", "DESCRIBE_TOPIC_PARTITIONS", "DESCRIBE_QUORUM"}

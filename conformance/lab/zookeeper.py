@@ -3,7 +3,8 @@
 import subprocess
 from pathlib import Path
 
-from kafkalab import HERE, Cluster
+from kafkalab import Cluster
+from launcher import HERE
 
 KRAFT_ONLY = ("process.roles", "node.id", "controller.", "broker.heartbeat.", "broker.session.", "initial.broker.registration.")
 

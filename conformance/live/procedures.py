@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "lab"))
-from kafkalab import Client, Cluster, java_bin
+from kafkalab import Client, Cluster
 
 PATIENCE = 300  # seconds
 FORKED = range(6)  # more partitions than a command lists inline, so the steps need their files
@@ -39,7 +39,7 @@ class Site(Cluster):
         self._client = Client(client_libs, f"{work}/classes")  # LabClient does not compile against old releases
         moved_in_4_4 = {"kafka-configs.sh": "kafka.admin.ConfigCommand"} if release.startswith("3.") else {}
         for name, main_class in (TOOLS | moved_in_4_4).items():
-            java = [java_bin(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", self.s["libs"] + "/*", main_class]
+            java = [*self.java(), main_class]
             Path(work, name).write_text(f'#!/bin/sh\nexec {shlex.join(java)} "$@"\n')
             Path(work, name).chmod(0o755)
 

@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "lab"))
-from kafkalab import Cluster, java_bin
+from kafkalab import Cluster
 
 
 def start_all(lab: Cluster) -> None:
@@ -23,7 +23,7 @@ def start_all(lab: Cluster) -> None:
 
 
 def run_tool(lab: Cluster, main_class: str, *args: str) -> str:
-    command = [java_bin(), "-XX:TieredStopAtLevel=1", "-cp", lab.s["libs"] + "/*", main_class, "--bootstrap-server", lab.bootstrap()]
+    command = [*lab.java(), main_class, "--bootstrap-server", lab.bootstrap()]
     return subprocess.run([*command, *args], capture_output=True, text=True, check=True).stdout
 
 

@@ -18,7 +18,7 @@ import traceback
 from pathlib import Path
 
 from jvm import Jvm
-from kafkalab import HERE
+from launcher import HERE
 
 from .assisted import AssistedOperator
 from .cluster import PATIENCE, Cluster, ZooKeeperCluster
@@ -114,7 +114,6 @@ def run_with_own_load(drawn: Draw, out: Path, args: argparse.Namespace) -> tuple
     finally:
         signal.alarm(0)
         lab.close()
-    jvm.save_archive()
     return outcome
 
 

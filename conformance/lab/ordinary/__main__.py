@@ -58,7 +58,6 @@ def main() -> int:
         passed = run(lab, Clients(lab, drawn, args.out, TOPICS | ONLY_REPLICAS if args.quiet else TOPICS), args.bin / "kafsck", args.quiet)
     finally:
         lab.close()
-    jvm.save_archive()
     return 0 if passed else 1
 
 

@@ -73,7 +73,6 @@ def main() -> int:
     finally:
         hosts.close()
         lab.close()
-    jvm.save_archive()
     return 0 if passed else 1
 
 

@@ -250,7 +250,6 @@ def main() -> int:
     finally:
         hosts.close()
         lab.close()
-    jvm.save_archive()
     return 0 if passed else 1
 
 

@@ -187,7 +187,6 @@ def main() -> int:
         passed = run(lab, args)
     finally:
         lab.close()
-    jvm.save_archive()
     return 0 if passed else 1
 
 

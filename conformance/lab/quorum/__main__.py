@@ -75,7 +75,6 @@ def main() -> int:
     try:
         if not lab.saved.exists():
             lab.build()
-            jvm.save_archive()
         for turn, disaster in enumerate(DISASTERS, combined + 2 * jvm.before_4 + args.static):
             if applies(disaster, lab) and disaster in (args.disaster or DISASTERS):
                 results.append(survives(lab, args.programs.resolve(), disaster, args.evidence or EVIDENCE[turn % len(EVIDENCE)]))

@@ -5,7 +5,8 @@ import subprocess
 from pathlib import Path
 
 from jvm import Jvm
-from kafkalab import HERE, Client, Cluster
+from kafkalab import Client, Cluster
+from launcher import HERE
 
 from .damages import METADATA, PARTITIONS, TOPIC
 
@@ -82,4 +83,3 @@ class Node(Cluster):
         self.kill(1)
         replace(self.data, self.recording("killed"))
         self.down()
-        self.jvm.save_archive()

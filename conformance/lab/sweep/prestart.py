@@ -11,7 +11,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from kafkalab import HERE
+from launcher import HERE
 
 from .damages import CHECKPOINTS, TOPIC, Damage, damages_of
 from .node import STOPS, Node, replace

@@ -49,7 +49,6 @@ def undamaged(lab: TieredCluster) -> dict[str, list[Record]]:
         lab.save_as("killed")
         lab.stop(1)
         lab.save_as("clean")
-        lab.jvm.save_archive()
     file = lab.work / "undamaged.json"
     if not file.exists():
         lab.reset_to("clean")
