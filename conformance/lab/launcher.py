@@ -84,3 +84,23 @@ def java_command(libs: str | Path, *classes: str | Path) -> list[str]:
     """The archive fits only a class path that begins with its jars, so the folders with our classes come last."""
     archive = archive_of(Path(libs).resolve())
     return [java_bin(), *JVM_FLAGS, archive.flag(), "-cp", os.pathsep.join([archive.jars, *map(os.path.abspath, classes)])]
+
+
+def compiled(libs: str | Path, *sources: Path) -> Path:
+    """Return a folder with the classes of these sources. All runs on the same jars share it."""
+    jars = archive_of(Path(libs).resolve()).jars
+    classes = CACHE / digest(java_bin(), jars, *(source.read_text() for source in sources))
+    with cache_lock(), tempfile.TemporaryDirectory(dir=CACHE) as scratch:
+        if not classes.exists():
+            # Kafka 4.3 moved the record classes into this package. With a class in it, older releases can import it too.
+            filler = Path(scratch, "Filler.java")
+            filler.write_text("package org.apache.kafka.common.record.internal; class Filler {}")
+            javac = [java_bin() + "c", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-XDsuppressNotes", "-nowarn", "-cp", jars]
+            subprocess.run([*javac, "-d", f"{scratch}/classes", str(filler), *map(str, sources)], check=True)
+            Path(scratch, "classes").rename(classes)
+    return classes
+
+
+def java_program(libs: str | Path, source: Path, *flags: str) -> list[str]:
+    """Return the command that runs the class of one source file."""
+    return [*java_command(libs, compiled(libs, source)), *flags, source.stem]

@@ -46,7 +46,7 @@ TOOLS = {
 class Lab(Cluster):
     def client(self) -> Client:
         if self._client is None:
-            self._client = Client(self.s["libs"], f"{self.root}/classes", log=f"{self.root}/client.log", main="MissedClient")
+            self._client = Client(self.s["libs"], log=f"{self.root}/client.log", main="MissedClient")
         return self._client
 
     def send(self, topic: str, records: dict[str, str | None], transaction: str = "") -> None:

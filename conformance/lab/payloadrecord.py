@@ -41,7 +41,7 @@ START_SECONDS = 240
 class Lab(Cluster):
     def client(self) -> Client:
         if self._client is None:
-            self._client = Client(self.s["libs"], f"{self.root}/classes", log=f"{self.root}/client.log", main="PayloadClient")
+            self._client = Client(self.s["libs"], log=f"{self.root}/client.log", main="PayloadClient")
         return self._client
 
     def send(self, topic: str, producer: str, records: Sequence[Record], per_batch: int = 5, wait: bool = True) -> None:

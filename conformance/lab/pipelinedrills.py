@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any
 
 from kafkalab import Cluster
-from launcher import HERE
+from launcher import HERE, java_program
 
 CLIENTS = ("orders", "state", "table", "copier")
 PARTITIONS = {"orders": 3, "mirror": 2, "state": 2, "ledger": 1}
@@ -67,7 +67,7 @@ class Drill:
             (self.root / f"run-{name}").touch() if name in names else (self.root / f"run-{name}").unlink(missing_ok=True)
             (self.root / f"idle-{name}").unlink(missing_ok=True)
         if self.load is None:
-            command = [*self.lab.java(), "-Xmx256m", f"{HERE}/PipelineLoad.java", self.lab.bootstrap(), str(self.root), str(self.seed)]
+            command = [*java_program(self.lab.s["libs"], Path(HERE, "PipelineLoad.java"), "-Xmx256m"), self.lab.bootstrap(), str(self.root), str(self.seed)]
             with open(self.root / "load.log", "a") as log:
                 self.load = subprocess.Popen(command, stdout=log, stderr=log)
         self.lab.until("the clients to stop", lambda: all((self.root / f"idle-{name}").exists() for name in CLIENTS if name not in names), 120)
@@ -192,7 +192,7 @@ class Drill:
         return self.judge_copier(stated)
 
     def restore(self) -> str:
-        commit = [*self.lab.java(), f"{HERE}/../java/HoldTransaction.java", self.lab.bootstrap(), "ledger"]
+        commit = [*java_program(self.lab.s["libs"], Path(HERE, "../java/HoldTransaction.java")), self.lab.bootstrap(), "ledger"]
         subprocess.run(commit, input=b"commit", capture_output=True, check=True)
         self.wait_for_copies(3)
         now = self.cut_power(controller_seconds=9)  # it fences the brokers

@@ -36,7 +36,7 @@ class Site(Cluster):
                   "replica.fetch.max.bytes": 65536, "auto.leader.rebalance.enable": "false"}
         super().__init__(work, libs, [1, 2], int(port), config=config, controller=9)
         self.kafsck, self.release = kafsck, release
-        self._client = Client(client_libs, f"{work}/classes")  # LabClient does not compile against old releases
+        self._client = Client(client_libs)  # LabClient does not compile against old releases
         moved_in_4_4 = {"kafka-configs.sh": "kafka.admin.ConfigCommand"} if release.startswith("3.") else {}
         for name, main_class in (TOOLS | moved_in_4_4).items():
             java = [*self.java(), main_class]

@@ -40,7 +40,7 @@ Line = dict[str, Any]
 class Lab(Cluster):
     def client(self) -> Client:
         if self._client is None:
-            self._client = Client(self.s["libs"], f"{self.root}/classes", log=f"{self.root}/client.log", main="MissedClient")
+            self._client = Client(self.s["libs"], log=f"{self.root}/client.log", main="MissedClient")
         return self._client
 
     def number(self, topic: str, first: int, end: int, transaction: str = "") -> None:

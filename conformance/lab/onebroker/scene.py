@@ -75,7 +75,7 @@ class Scene:
             acks.write(out.read_text())
 
     def keep_writing(self) -> None:
-        client = Client(self.lab.s["libs"], str(Path(self.lab.root, "classes")), log=str(Path(self.lab.root, "traffic.log")))
+        client = Client(self.lab.s["libs"], log=str(Path(self.lab.root, "traffic.log")))
         while not self.ended.wait(0.7):
             with self.turn:
                 for topic in REPLICATED:
