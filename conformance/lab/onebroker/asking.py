@@ -36,6 +36,7 @@ class AskingOperator(Operator):
         self.lost = self.lines("loss", "loss", *own) if self.scene.all_disks else []
         assert self.scene.expected_name in screen
         self.follow(self.go_on(own if self.scene.lab.alive(SICK) else ["repair", *own]))
+        self.restart_after_saving()
         if self.has_started and not self.result:
             self.await_verdict(own)
         return screen.count("\n")

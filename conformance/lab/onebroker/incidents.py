@@ -142,7 +142,7 @@ def compacted_segment(s: Scene) -> None:
 
 
 def oldest_with_indexes(s: Scene) -> None:
-    """The broker keeps running, so its lock shows that this is no partial copy."""
+    """The broker keeps running, so its process still has the segment."""
     oldest = segments(s.data / "orders-0")[0]
     for file in oldest.parent.glob(oldest.stem + ".*"):
         file.unlink()

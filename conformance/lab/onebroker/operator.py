@@ -22,6 +22,7 @@ class Operator:
         self.desk = desk
         self.commands = 0  # those of kafsck, until the start
         self.has_started = False
+        self.has_saved = False  # segments that only the running broker had
         self.after_start = ""
         self.texts: list[str] = []  # of all steps that were read
         (desk / "aside").mkdir(parents=True)
@@ -57,7 +58,14 @@ class Operator:
                 steps = self.go_on(shlex.split(step["command"])[1:])
             elif not step.get("optional") or (self.scene.was_deleted_by_hand and "mv --" in step["command"]):
                 self.take(step)
+        self.restart_after_saving()
         return screen.count("\n")
+
+    def restart_after_saving(self) -> None:
+        """No step asks for it, but only a restart shows whether the saved segments are complete."""
+        if self.has_saved and not self.has_started:
+            self.scene.lab.stop(SICK)
+            self.start()
 
     def go_on(self, words: list[str]) -> list[Line]:
         if words[0] == "repair":
@@ -106,6 +114,9 @@ class Operator:
             lab.stop(SICK)
         elif step["kind"] == "start":
             self.start()
+        elif step["kind"] == "keep-running":
+            assert lab.alive(SICK), step
+            self.has_saved = True
         else:
             assert step["kind"] == "keep-stopped", step
 
