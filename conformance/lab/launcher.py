@@ -1,6 +1,7 @@
 """The Java command for the jars of one Kafka release. It uses an archive of their classes, which halves the CPU of a start.
 
-Until that archive exists, each process lists the classes that it loads. The first script that ends after a broker ran makes it.
+Until that archive exists, each process lists the classes that it loads. The first script that has run a broker makes it,
+after a minute or at its end.
 """
 
 import atexit
@@ -12,12 +13,14 @@ import re
 import shutil
 import subprocess
 import tempfile
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CACHE = Path(HERE).parent / "target" / "lab-cache"
+LISTING_SECONDS = 60
 JVM_FLAGS = [
     "-XX:+UseSerialGC",
     "-XX:TieredStopAtLevel=1",
@@ -50,9 +53,12 @@ class ClassArchive:
         self.jars = os.pathsep.join(map(str, jars))
         self.path = CACHE / (digest(java_bin(), *(f"{jar} {jar.stat().st_mtime}" for jar in jars)) + ".jsa")
         self.lists = self.path.with_suffix(".lists")
+        self.began = time.time()
         atexit.register(self.save)
 
     def flag(self) -> str:
+        if time.time() - self.began > LISTING_SECONDS:
+            self.save()
         with cache_lock():
             if self.path.exists():
                 return f"-XX:SharedArchiveFile={self.path}"
