@@ -52,6 +52,7 @@ def prestart(kafsck: Path, data: Path, *before: str) -> subprocess.CompletedProc
 def sweep(kafsck: Path, node: Node, stop: str) -> bool:
     recording = node.recording(stop)
     damages = damages_of(recording)
+    undamaged = kafkas_files(recording)
     cases = []
     repaired = 0
     for damage in damages:
@@ -59,8 +60,9 @@ def sweep(kafsck: Path, node: Node, stop: str) -> bool:
         case = Case(damage, data, intact(data, recording))
         damaged = kafkas_files(data)
         done = prestart(kafsck, data)
-        changed = differences(damaged, kafkas_files(data))
-        case.changes = differences(kafkas_files(recording), kafkas_files(data))
+        result = kafkas_files(data)
+        changed = differences(damaged, result)
+        case.changes = differences(undamaged, result)
         if done.returncode != 0 or any(name.endswith(".log") for name in changed):
             case.failure = f"exit code {done.returncode}, changed {sorted(changed)}"
         repaired += bool(changed)

@@ -1,5 +1,6 @@
 """Lets one start judge several repairs that cannot affect each other."""
 
+import os
 import struct
 import time
 from contextlib import closing
@@ -19,11 +20,13 @@ RETENTION_SECONDS = 2
 
 def contents(log_dir: Path) -> Changes:
     files: Changes = {}
-    for file in filter(Path.is_file, log_dir.rglob("*")):
-        name = str(file.relative_to(log_dir))
-        files[name] = data = file.read_bytes()
-        lines = data.splitlines()
-        if name in CHECKPOINTS and lines[:2] == [b"0", b"%d" % (len(lines) - 2)] and data.endswith(b"\n"):
+    top = str(log_dir)
+    for path in (os.path.join(folder, name) for folder, _, names in os.walk(top) for name in names):  # pathlib takes much longer
+        name = path[len(top) + 1 :]
+        with open(path, "rb", buffering=0) as file:
+            files[name] = data = file.read()
+        lines = data.splitlines() if name in CHECKPOINTS else []
+        if lines[:2] == [b"0", b"%d" % (len(lines) - 2)] and data.endswith(b"\n"):
             files[name] = b"lines"
             files |= {f"{name}:{line.rpartition(b' ')[0].decode()}": line for line in lines[2:]}
     return files
