@@ -13,6 +13,7 @@ from .records import Batch, Reader
 
 # Files by their path, and the lines of intact offset checkpoints by "FILE:TOPIC PARTITION". None stands for a removal.
 Changes = dict[str, bytes | None]
+MOUNTS = ".kafsck-mounts.json"  # it differs in each copy on which prestart has run, and is no repair
 START_SECONDS = 120
 SERVE_SECONDS = 20
 RETENTION_SECONDS = 2
@@ -29,6 +30,7 @@ def contents(log_dir: Path) -> Changes:
         if lines[:2] == [b"0", b"%d" % (len(lines) - 2)] and data.endswith(b"\n"):
             files[name] = b"lines"
             files |= {f"{name}:{line.rpartition(b' ')[0].decode()}": line for line in lines[2:]}
+    files.pop(MOUNTS, None)
     return files
 
 
