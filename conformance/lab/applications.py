@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
-from launcher import HERE, java_program
+from launcher import HERE, compiled, java_command
 from loadlab import TIMEOUT, LoadCluster
 from secured import Security
 
@@ -86,7 +86,8 @@ class Applications:
     def start(self, *names: str) -> None:
         self.lab.say("start", *names)
         if self.jvm is None:
-            command = [*java_program(self.lab.s["libs"], Path(HERE, "StreamsLoad.java"), "-Xmx512m"), self.security.bootstrap(), str(self.root), "0"]
+            classes = compiled(self.lab.s["libs"], Path(HERE, "StreamsLoad.java"), Path(HERE, "load/AppInfoParser.java"))
+            command = [*java_command(self.lab.s["libs"], classes), "-Xmx512m", "StreamsLoad", self.security.bootstrap(), str(self.root), "0"]
             with open(self.root / "jvm.log", "a") as log:
                 self.jvm = subprocess.Popen(command, stdout=log, stderr=log)
         for name in names:
