@@ -8,7 +8,6 @@ import (
 
 	"kafsck/format/archive"
 	"kafsck/format/bundle"
-	"kafsck/internal/rofs"
 )
 
 // foundBundle is a bundle among the inputs.
@@ -55,20 +54,6 @@ func (d *discovery) hasNode(ld *LogDir, node string) bool {
 		return ld.Collected.LogDir.Node == node
 	}
 	return d.PreferUnpacked && ld.Broker != nil && ld.Broker.ClusterID+"/"+ld.Broker.String() == node
-}
-
-// Relist lists a partition directory again, through a tree that stands for its LogDir.FS. The result
-// is not part of the Case.
-func (p *Partition) Relist(fsys rofs.FS) (*Partition, []PathError) {
-	d := newDiscovery(Options{Opener: new(Opener), AsBroker: true})
-	defer d.Opener.Close()
-	f := d.list(&input{fsys: fsys}, p.Root, p.Dir, nil, false)
-	d.report(f)
-	again := d.partition(f, DirName{Topic: p.Topic, Partition: p.Partition, State: p.State, TopicCut: p.TopicCut})
-	again.LogDir, again.HostPath, again.Self = p.LogDir, p.HostPath, p.Self
-	again.Prestart = p.Prestart
-	d.reportUnused()
-	return again, d.Errors
 }
 
 // LockHolder reports whether another process holds the directory's .lock now, and which; pid is 0

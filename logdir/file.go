@@ -72,25 +72,13 @@ type File struct {
 	fsys rofs.FS
 	name string // path inside fsys
 	bad  *badSectors
+	text *string // the content of a short text file of a partition, as the discovery read it
 }
 
 // Owner is the user and the group of a file. It is unknown on Windows, and for trees that are not on disk.
 type Owner struct {
 	UID, GID uint32
 	Known    bool
-}
-
-// ReadableBy reports whether the permissions let a user read the file, ignoring root's privileges. An unknown user is
-// taken to be the file's owner.
-func (f *File) ReadableBy(o Owner) bool {
-	perm := f.Mode.Perm()
-	switch {
-	case !o.Known || !f.Owner.Known || f.Owner.UID == o.UID:
-		return perm&0o400 != 0
-	case f.Owner.GID == o.GID:
-		return perm&0o040 != 0
-	}
-	return perm&0o004 != 0
 }
 
 // Open opens the file, which must be a regular one, for reading at positions. Reads go on after a bad sector,
@@ -110,6 +98,14 @@ func (f *File) tree() rofs.FS {
 
 // ReadAll returns the content if it is at most limit bytes, else rofs.ErrTooLarge.
 func (f *File) ReadAll(limit int64) ([]byte, error) { return rofs.ReadFile(f.tree(), f.name, limit) }
+
+// ReadAsListed is ReadAll, but gives a short text file of a partition as it was when the directory was listed.
+func (f *File) ReadAsListed(limit int64) ([]byte, error) {
+	if f.text != nil {
+		return []byte(*f.text), nil
+	}
+	return f.ReadAll(limit)
+}
 
 // Source returns the tree that the file lies in and its path there.
 func (f *File) Source() (rofs.FS, string) { return f.fsys, f.name }

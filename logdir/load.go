@@ -23,6 +23,9 @@ const (
 	maxSmallFile   = 1 << 20
 )
 
+// maxKeptText is the size up to which a text file stays in memory, so that collect need not open it again.
+const maxKeptText = 512
+
 // newFile describes an entry. Its name in the folder is fn's.
 func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
 	shown := f.shownOf(e.name)
@@ -99,7 +102,7 @@ func typeName(m fs.FileMode) string {
 
 // read returns the content of a small text file. A failure is recorded in the File and in Case.Errors.
 func (d *discovery) read(f *File, limit int64) ([]byte, bool) {
-	b, err := f.ReadAll(limit)
+	b, err := f.ReadAsListed(limit)
 	if err != nil {
 		d.fail(f.Path, err)
 		f.Err = plainError(err)
@@ -371,10 +374,14 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 // arrange puts the files of a partition in their places and reads the small ones.
 func (d *discovery) arrange(p *Partition, dir *folder) {
 	read := func(f *File, limit int64) ([]byte, bool) {
-		if e := dir.entry(f.Name); e != nil && e.text != nil {
-			return e.text, true
+		e := dir.entry(f.Name)
+		if e == nil || e.text == nil {
+			return d.read(f, limit)
 		}
-		return d.read(f, limit)
+		if len(e.text) <= maxKeptText {
+			f.text = new(string(e.text))
+		}
+		return e.text, true
 	}
 	for _, f := range p.files {
 		if f.Why != "" {

@@ -41,6 +41,9 @@ type Options struct {
 	// Supplement makes a bundle of only the Ranges.
 	Supplement bool
 	Ranges     []Request
+
+	// listed has the partition directories that the caller has listed already, by their paths on this machine.
+	listed map[string]*logdir.Partition
 }
 
 // The default budget for detail is bundleDetail bytes for a bundle, of which each log gets between
@@ -71,8 +74,7 @@ type logDir struct {
 	changed atomic.Bool // something wrote to it during the collection
 }
 
-// job is one partition directory to collect. Its snapshot was listed after the checkpoints were
-// read.
+// job is one partition directory to collect.
 type job struct {
 	snapshot
 	dir    *logDir
@@ -110,7 +112,7 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 	for _, d := range x.dirs {
 		for _, p := range slices.Concat(input.PartitionsOf(d.LogDir), d.FormerReplicas) {
 			if j := x.newJob(d, p, requests[p.Name()]); ctx.Err() == nil && (!x.Supplement || len(j.ranges) > 0) {
-				j.snapshot = x.list(p)
+				j.snapshot = x.firstListing(p)
 				x.jobs = append(x.jobs, j)
 			}
 		}
@@ -215,9 +217,10 @@ func (x *collection) run(j *job) {
 		return
 	}
 	s := j.snapshot
+	hasChanged := false
 	relist := func() snapshot {
 		later := x.list(j.Partition)
-		if stateOf(later.AllFiles()) != stateOf(s.AllFiles()) {
+		if hasChanged = stateOf(later.AllFiles()) != stateOf(s.AllFiles()); hasChanged {
 			j.dir.changed.Store(true)
 		}
 		return later
@@ -234,9 +237,16 @@ func (x *collection) run(j *job) {
 			describe = x.saveUnmasked
 		}
 		listing, clean := describe(j, s, progress)
-		later := relist()
+		later := s
+		if !s.isOlderThanCheckpoints || !s.IsAsListed(s.tree) {
+			later = relist()
+		}
 		if x.ctx.Err() != nil {
 			return
+		}
+		if s.isOlderThanCheckpoints && hasChanged {
+			s = later
+			continue
 		}
 		// A running broker may delete and roll segments at any time. That matters only if it
 		// interfered with reading the directory.

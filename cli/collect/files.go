@@ -43,7 +43,7 @@ func listFiles(l *bundle.Listing, self *logdir.File, files iter.Seq[*logdir.File
 		switch clean := textCleaners[f.Kind]; {
 		case entry.Type != "":
 		case clean != nil && f.Err == nil:
-			text, err := f.ReadAll(maxText)
+			text, err := f.ReadAsListed(maxText)
 			if err != nil {
 				fail(l, f.Path, err)
 				break

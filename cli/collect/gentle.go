@@ -23,6 +23,8 @@ type gentleFS struct {
 	quick bool
 	// cache, unless it is nil, serves repeated reads of the segments.
 	cache *pageCache
+	// small, unless it is nil, has the small files that were read already.
+	small *smallFiles
 	// hideCleaned leaves out what a running cleaner is still writing.
 	hideCleaned bool
 	// sinceMs, unless it is 0, hides the oldest segments if they were last written before that
@@ -66,7 +68,21 @@ func (g *gentleFS) firstRecent(entries []fs.DirEntry) (first string) {
 	return first
 }
 
+// Listed implements rofs.Listed.
+func (g *gentleFS) Listed() rofs.FS {
+	listed := *g
+	listed.FS = rofs.Listed(g.FS)
+	return &listed
+}
+
 func (g *gentleFS) Open(name string) (rofs.File, error) {
+	if g.small == nil {
+		return g.openOnDisk(name)
+	}
+	return g.small.open(name, func() (rofs.File, error) { return g.openOnDisk(name) })
+}
+
+func (g *gentleFS) openOnDisk(name string) (rofs.File, error) {
 	f, err := g.FS.Open(name)
 	if err != nil || strings.HasSuffix(name, "-checkpoint") || strings.HasSuffix(name, ".metadata") {
 		return f, err // these files are tiny and are read at every listing

@@ -51,13 +51,18 @@ func Keep(ctx context.Context, a *console.App, c *logdir.Case, isWanted func(hos
 	copies := map[string]int{}
 	for _, b := range c.Brokers {
 		var paths []string
+		listed := map[string]*logdir.Partition{}
 		for _, d := range b.Dirs {
-			if d.Collected == nil && isWanted(d.HostPath) {
-				paths = append(paths, d.HostPath)
+			if d.Collected != nil || !isWanted(d.HostPath) {
+				continue
+			}
+			paths = append(paths, d.HostPath)
+			for _, p := range d.Partitions {
+				listed[p.HostPath] = p
 			}
 		}
-		outline := Options{Quick: true, QuickProbeBytes: opt.QuickProbeBytes}
-		records := Options{Supplement: true}
+		outline := Options{Quick: true, QuickProbeBytes: opt.QuickProbeBytes, listed: listed}
+		records := Options{Supplement: true, listed: listed}
 		for _, r := range opt.Ranges {
 			if r.holder == b {
 				records.Ranges = append(records.Ranges, r)
@@ -89,8 +94,8 @@ func Keep(ctx context.Context, a *console.App, c *logdir.Case, isWanted func(hos
 	return write("zookeeper", paths, Options{})
 }
 
-// allowForSecondListing raises Go's soft memory limit, and returns the old one. Keep lists each broker again while c stays
-// in memory, so on a large cluster the garbage collector would otherwise run without pause.
+// allowForSecondListing raises Go's soft memory limit, and returns the old one. Keep has a second listing of each broker
+// while c stays in memory, so on a large cluster the garbage collector would otherwise run without pause.
 func allowForSecondListing(c *logdir.Case) (previous int64) {
 	const bytesPerReplica = 9 << 10
 	most := 0

@@ -32,7 +32,8 @@ const (
 // describe reads a partition directory. clean is true if the entire directory was readable and looks like a healthy
 // broker's.
 func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l *bundle.Listing, clean bool) {
-	defer s.cache.release()
+	release := s.cacheReads()
+	defer release()
 	l = &s.listing
 	l.State = stateOf(s.AllFiles())
 	defer func() {

@@ -34,7 +34,7 @@ const maxResumeAge = 6 * time.Hour
 func Run(ctx context.Context, a *console.App, paths []string, out string, opt Options) error {
 	header := bundle.Header{Writer: a.Version, StartedMs: now(), SinceMs: opt.SinceMs, WithRecords: opt.TailBytes > 0, Supplement: opt.Supplement, Quick: opt.Quick}
 	header.WithRecords = header.WithRecords || slices.ContainsFunc(opt.Ranges, func(r Request) bool { return r.Detail == bundle.Records })
-	c, err := discover(a, paths)
+	c, err := discover(a, paths, opt)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,12 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 	return x.report(a, c, out, size, index)
 }
 
-func discover(a *console.App, paths []string) (*logdir.Case, error) {
-	c, err := logdir.Discover(paths, logdir.Options{Opener: a.Opener, AsBroker: true})
+func discover(a *console.App, paths []string, opt Options) (*logdir.Case, error) {
+	how := logdir.Options{Opener: a.Opener, AsBroker: true}
+	if opt.listed != nil {
+		how.Wanted = func(string, int32) bool { return false }
+	}
+	c, err := logdir.Discover(paths, how)
 	if err == nil && len(c.Brokers)+len(c.ZooKeeper) == 0 {
 		a.ComplainAll(c.Errors)
 		err = fmt.Errorf("no log directory in %s; give the directories of the broker's log.dirs and metadata.log.dir, or ZooKeeper's dataDir and dataLogDir", strings.Join(paths, ", "))

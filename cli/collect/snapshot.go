@@ -1,6 +1,7 @@
 package collect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -20,37 +21,69 @@ type snapshot struct {
 	*logdir.Partition
 	listing bundle.Listing // includes the content of the small text files
 	gone    bool
-	cache   *pageCache // nil unless the broker has crashed
+	tree    *gentleFS
+	// isOlderThanCheckpoints marks a listing from before the checkpoints were read. It fits them only if nothing has changed since.
+	isOlderThanCheckpoints bool
 }
 
 func (s snapshot) isMetadata() bool {
 	return s.LogDir.Metadata != nil && s.Dir == s.LogDir.Metadata.Dir
 }
 
-func (x *collection) list(p *logdir.Partition) snapshot {
+// newSnapshot returns a snapshot whose directory still has to be listed through its tree.
+func (x *collection) newSnapshot(p *logdir.Partition) snapshot {
 	s := snapshot{Partition: p, listing: bundle.Listing{Path: p.Dir, ReadFromMs: now()}}
-	if p.IsFormerReplica() { // it has no directory to list
-		return s
-	}
-	tree := &gentleFS{FS: p.LogDir.FS, pace: &x.pace, quick: x.Quick, hideCleaned: p.LogDir.Live}
-	if !p.LogDir.Live && !p.LogDir.CleanShutdown && !s.isMetadata() {
-		s.cache = new(pageCache)
-		tree.cache = s.cache
-	}
+	s.tree = &gentleFS{FS: p.LogDir.FS, pace: &x.pace, quick: x.Quick, hideCleaned: p.LogDir.Live}
 	// --since does not apply to internal topics and the metadata log, because any of their records
 	// may be needed as evidence.
 	if _, internal := internaltopic.TopicOf(p.Topic); !internal && !s.isMetadata() {
-		tree.sinceMs = x.SinceMs
+		s.tree.sinceMs = x.SinceMs
+	}
+	return s
+}
+
+// cacheReads keeps what is read of a log that no broker uses in memory, until release is called.
+func (s snapshot) cacheReads() (release func()) {
+	if !s.LogDir.Live && !s.isMetadata() {
+		s.tree.small = new(smallFiles)
+		if !s.LogDir.CleanShutdown {
+			s.tree.cache = new(pageCache)
+		}
+	}
+	return func() {
+		s.tree.cache.release()
+		s.tree.small.release()
+	}
+}
+
+// firstListing returns the listing that a discovery has made, if no broker is known to use the directory. Otherwise it makes one.
+func (x *collection) firstListing(p *logdir.Partition) snapshot {
+	earlier := cmp.Or(x.listed[p.HostPath], p)
+	isInUse := p.LogDir.Live || earlier.LogDir.Live
+	isOrdinary := !p.IsFormerReplica() && p != p.LogDir.Metadata && earlier.HasPlainListing()
+	if isInUse || !isOrdinary || x.SinceMs != 0 {
+		return x.list(p.Listed())
+	}
+	s := x.newSnapshot(p)
+	s.Partition = p.RelistFrom(earlier, s.tree)
+	s.isOlderThanCheckpoints = true
+	return s
+}
+
+func (x *collection) list(p *logdir.Partition) snapshot {
+	s := x.newSnapshot(p)
+	if p.IsFormerReplica() { // it has no directory to list
+		return s
 	}
 	var failed []logdir.PathError
-	s.Partition, failed = p.Relist(tree)
+	s.Partition, failed = p.Relist(s.tree)
 	for _, e := range failed {
 		s.gone = s.gone || e.Path == p.Dir && errors.Is(e.Err, fs.ErrNotExist)
 		if !rofs.IsBadSectors(e) { // bad sectors are added after the directory has been read
 			s.listing.Errors = append(s.listing.Errors, failure(e))
 		}
 	}
-	s.listing.OlderSegments = tree.older
+	s.listing.OlderSegments = s.tree.older
 	return s
 }
 

@@ -2,6 +2,7 @@ package rofs
 
 import (
 	"cmp"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -36,15 +37,21 @@ func (d *dirFS) Open(name string) (File, error) { return d.open(name, false) }
 // Listed returns a view of fsys for opening files that ReadDir has already shown to be regular. It
 // skips the stat call that Open otherwise makes first.
 func Listed(fsys FS) FS {
-	if d, ok := fsys.(*dirFS); ok {
-		return listedFS{d}
+	if l, ok := fsys.(interface{ Listed() FS }); ok {
+		return l.Listed()
 	}
 	return fsys
 }
 
+func (d *dirFS) Listed() FS { return listedFS{d} }
+
 type listedFS struct{ *dirFS }
 
 func (l listedFS) Open(name string) (File, error) { return l.open(name, true) }
+
+// withoutWaiting opens a file in the mode that Go needs for its poller. Otherwise Go sets that mode and clears it again, which
+// takes four system calls. The mode has no effect on the reads of a regular file, but the open fails if the file has a lease.
+const withoutWaiting = os.O_RDONLY | syscall.O_NONBLOCK
 
 func (d *dirFS) open(name string, listed bool) (File, error) {
 	if dir, base := handles.parentOf(d.root, name); dir != nil {
@@ -70,7 +77,10 @@ func (d *dirFS) openRegular(root *os.Root, relative, name string, listed bool) (
 			return nil, pathError("open", name, ErrNotRegular)
 		}
 	}
-	f, err := root.Open(relative)
+	f, err := root.OpenFile(relative, withoutWaiting, 0)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		f, err = root.Open(relative)
+	}
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
@@ -104,7 +114,7 @@ func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
 func (d *dirFS) openDir(name string) (*os.File, error) {
 	// The appended "/." opens name as a directory, so a named pipe cannot block the open.
 	if dir, base := handles.parentOf(d.root, name); dir != nil {
-		if f, err := dir.Open(filepath.FromSlash(base + "/.")); err == nil {
+		if f, err := dir.OpenFile(filepath.FromSlash(base+"/."), withoutWaiting, 0); err == nil {
 			return f, nil
 		}
 	}
