@@ -127,10 +127,7 @@ func hidesFork(a, b Content) bool {
 	if !ok {
 		return false
 	}
-	omitted := a.Differing(b)
-	for _, s := range Exact(a).Differing(Exact(b)) {
-		omitted = spans.Remove(omitted, s.From, s.To)
-	}
+	omitted := spans.Without(a.Differing(b), Exact(a).Differing(Exact(b)))
 	if len(spans.Intersect(omitted, forks(a, b))) == 0 {
 		return false
 	}

@@ -108,9 +108,7 @@ func (c *comparison) byStretches(a, b *Log) (err error) {
 		c.differing, c.uncompared = append(c.differing, differing...), append(c.uncompared, summaries...)
 	}
 	// Batches with different leader epochs are known to differ without any further detail.
-	for _, s := range a.OtherEpochs(b) {
-		c.uncompared = spans.Remove(c.uncompared, s.From, s.To)
-	}
+	c.uncompared = spans.Without(c.uncompared, a.OtherEpochs(b))
 	return err
 }
 

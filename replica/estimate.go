@@ -42,12 +42,13 @@ func (l *Log) estimateStretch(index int, in Span, each func(*block.Block) bool) 
 	if s.Flawed != 0 {
 		return false
 	}
-	present := []Span{{s.From, s.To}}
+	var gaps []Span
 	for _, a := range l.Anomalies.Kept {
 		if a.Kind == anomaly.Gap || a.Kind == anomaly.SegmentGap {
-			present = spans.Remove(present, a.From, a.To)
+			gaps = append(gaps, Span{a.From, a.To})
 		}
 	}
+	present := spans.Without([]Span{{s.From, s.To}}, gaps)
 	density := l.density(s, present)
 	next := l.firstHeaderAfter(index)
 	complete := func(b *block.Block) bool {

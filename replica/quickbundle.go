@@ -155,20 +155,17 @@ func (c *comparison) leaveOutUnread(a, b *Log, shared Span) {
 	}
 	assumedEqual = spans.Clip(merged(assumedEqual), shared.From, shared.To)
 	otherEpochs := spans.Clip(a.OtherEpochs(b), shared.From, shared.To)
-	for _, s := range otherEpochs {
-		assumedEqual = spans.Remove(assumedEqual, s.From, s.To)
-	}
+	suspect := slices.Clone(otherEpochs)
 	for _, x := range slices.Concat(a.Anomalies.Kept, b.Anomalies.Kept) {
 		leftByCleaner := IsGap(x) && a.comparesByRecord(x.To-1)
 		if x.File == nil && x.From >= 0 && x.From < x.To && !leftByCleaner {
-			assumedEqual = spans.Remove(assumedEqual, x.From, x.To)
+			suspect = append(suspect, Span{x.From, x.To})
 			if x.Kind == anomaly.Gap || x.Kind == anomaly.SegmentGap { // a gap has the same checksum as a range that was not read
 				c.differing = append(c.differing, spans.Clip(unread, max(x.From, shared.From), x.To)...)
 			}
 		}
 	}
-	c.differing, c.uncompared = merged(slices.Concat(c.differing, spans.Intersect(otherEpochs, unread))), merged(c.uncompared)
-	for _, s := range assumedEqual {
-		c.differing, c.uncompared = spans.Remove(c.differing, s.From, s.To), spans.Remove(c.uncompared, s.From, s.To)
-	}
+	assumedEqual = spans.Without(assumedEqual, suspect)
+	c.differing = spans.Without(merged(slices.Concat(c.differing, spans.Intersect(otherEpochs, unread))), assumedEqual)
+	c.uncompared = spans.Without(merged(c.uncompared), assumedEqual)
 }

@@ -213,7 +213,7 @@ func Differences(p *model.Partition) []*model.Divergence {
 			continue
 		}
 		isOwnFault := d.Kind == diff.SameEpochConflict || followerLacksKeys(d) || d.Missed != nil
-		if Matters(d) && !shortenedByCrash(p, d) && (isOwnFault || !spans.OverlapsMerged(lost, d.From, d.To)) {
+		if Matters(d) && !shortenedByCrash(p, d) && (isOwnFault || !spans.OverlapsSorted(lost, d.From, d.To)) {
 			out = append(out, d)
 		}
 	}

@@ -20,6 +20,8 @@ var growing = map[string]func(n int) []partition{
 	"restarts":         manyRestarts,
 	"leader-restarts":  manyLeaderRestarts,
 	"deleted-topics":   manyDeletedTopics,
+	"lost-gaps":        manyLostGaps,
+	"retries":          manyRetries,
 	"segments":         manySegments,
 	"damage":           manyDamagedPlaces,
 	"open":             manyOpenTransactions,
@@ -123,6 +125,43 @@ func manyLostEpochs(n int) []partition {
 		}
 	}
 	return ps
+}
+
+// manyLostGaps has n gaps that the cleaner has left among the lost records.
+func manyLostGaps(n int) []partition {
+	ps := small(1)
+	ps[0].compact = true
+	ps[0].writeLost = func(w *writer) {
+		for i := range n {
+			at := between(tShrink+1000, tCrash-10_000, i, n)
+			w.batch(1, at, 0, -1, -1)
+			w.record(0, key(smallEnd+i), value(i, 40))
+			w.plain(at)
+		}
+		w.cleanedTo = w.next
+	}
+	return ps
+}
+
+// manyRetries loses a batch of each of n producers, of which every second one sends it again.
+func manyRetries(n int) []partition {
+	write := func(w *writer, step int) {
+		for id := 0; id < n; id += step {
+			at, offset := between(tShrink+1000, tCrash-10_000, id, n), w.next
+			w.record(0, key(id), value(id, 40))
+			w.batch(1, at, 0, id, 0)
+			w.producer = w.producer.i64(id).i16(0).i32(0).i64(offset).i32(0).i64(at).i32(-1).i64(-1)
+		}
+	}
+	ps := small(1)
+	ps[0].past = handOutProducerIDs(n)
+	ps[0].writeLost = func(w *writer) { write(w, 1) }
+	ps[0].writeLater = func(w *writer) { write(w, 2) }
+	return ps
+}
+
+func handOutProducerIDs(n int) func(metadata) {
+	return func(m metadata) { m.say(tCreate+3000, head(15, 0).i32(1).i64(brokerEpochs[1]).i64(n).raw(0)) }
 }
 
 func manyUncleanElections(n int) []partition {
@@ -232,7 +271,7 @@ func oneBatchEach(n int, isTransactional bool) []partition {
 			w.producer = w.producer.i64(id).i16(0).i32(0).i64(offset).i32(0).i64(at).i32(-1).i64(openAt)
 		}
 	})
-	ps[0].past = func(m metadata) { m.say(tCreate+3000, head(15, 0).i32(1).i64(brokerEpochs[1]).i64(n).raw(0)) } // hands out their ids
+	ps[0].past = handOutProducerIDs(n)
 	return ps
 }
 

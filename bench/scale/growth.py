@@ -75,6 +75,8 @@ ROWS = {
     "offset commits": Row(5000, "b -n {n} -incident"),
     "keys of a compacted log": Row(5000, "c -n {n} -incident"),
     "lost records": Row(5000, "r -n {n} -incident"),
+    "gaps among the lost records": Row(1000, "lost-gaps -n {n} -incident"),
+    "scattered retries": Row(1000, "retries -n {n} -incident"),
     "KiB of one record": Row(1024, "record -n {n} -incident"),
     "headers of one record": Row(10_000, "headers -n {n} -incident"),
     "partitions": Row(15, "a -n {n} -incident"),

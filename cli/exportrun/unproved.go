@@ -50,7 +50,7 @@ func (x *Exporter) exportUnproved(ctx context.Context, p *model.Partition, out *
 		if r.Transactional {
 			r.State = visibility.Open // any marker after it is that of another transaction
 		}
-		return !r.Control && spans.OverlapsMerged(offsets[s.Log], r.Offset, r.Offset+1) && x.keepsLost(s, r)
+		return !r.Control && spans.OverlapsSorted(offsets[s.Log], r.Offset, r.Offset+1) && x.keepsLost(s, r)
 	}
 	x.setWindow(ctx, sources, wanted)
 	return x.write(p, out, recordsOf(ctx, sources, wanted), sources...)

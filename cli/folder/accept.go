@@ -12,6 +12,7 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/internal/spans"
+	"kafsck/replica"
 	"kafsck/verdict"
 	"kafsck/verdict/closing"
 	"kafsck/verdict/keep"
@@ -94,7 +95,7 @@ func scopeOf(ctx context.Context, s *Stored, inc *incident.Incident, rounds []Ro
 		common := keep.Intact(p, live[0])
 		for _, c := range live {
 			common = common.Without(common.Without(keep.Intact(p, c)))
-			common.Remove(math.MinInt64, c.Log.LogStartOffset)
+			common.Remove(replica.Span{From: math.MinInt64, To: c.Log.LogStartOffset})
 		}
 		scope.Safe.Of(p.Name, p.TopicID).Merge(common)
 		for _, c := range live {

@@ -108,12 +108,13 @@ func harmlessGrade(f fork, losses []model.Loss, resent []replica.Span) *bundle.G
 	for _, s := range resent {
 		g.Resent = append(g.Resent, bundle.GradedRange{From: s.From, To: s.To})
 	}
-	unexplained := spans.Gaps(resent, f.offset, f.end)
+	var graded []replica.Span
 	for _, l := range losses {
 		proof, _ := lists.Find(l.Evidence, func(e commitment.Evidence) bool { return e.Says == commitment.No })
 		g.NeverCommitted = append(g.NeverCommitted, bundle.GradedRange{From: *l.From, To: *l.To, Claim: proof.Claim, Source: proof.Source})
-		unexplained = spans.Remove(unexplained, *l.From, *l.To)
+		graded = append(graded, replica.Span{From: *l.From, To: *l.To})
 	}
+	unexplained := spans.Without(spans.Gaps(resent, f.offset, f.end), graded)
 	if len(unexplained) > 0 && !f.isClean {
 		return nil
 	}

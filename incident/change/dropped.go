@@ -54,15 +54,15 @@ func kindOf(l *model.Loss, after *model.Copy) model.ChangeKind {
 // note adds the records of x, unless the first ranges, which are those of other logs, have them already.
 func (j *judge) note(x dropped, others int) error {
 	before := x.from[0]
-	rest := []replica.Span{{From: *x.From, To: *x.To}}
+	var noted []replica.Span
 	for other := range lists.Pointers(j.dropped[:others]) {
 		areSameRecords := slices.Contains(other.Copies, before.Ref()) || slices.Contains(x.Copies, other.from[0].Ref())
 		if areSameRecords && other.Overlaps(*x.From, *x.To) {
 			other.from = lists.AppendNew(other.from, before)
-			rest = spans.Remove(rest, *other.From, *other.To)
+			noted = append(noted, replica.Span{From: *other.From, To: *other.To})
 		}
 	}
-	for _, s := range rest {
+	for _, s := range spans.Without([]replica.Span{{From: *x.From, To: *x.To}}, noted) {
 		part := x
 		if s.From != *x.From || s.To != *x.To {
 			records, isExact, err := count(j.p, before, s)

@@ -110,15 +110,14 @@ func (j *judge) addExpired(before, after *model.Copy, to int64) (err error) {
 	if from >= to {
 		return nil
 	}
-	expired := []replica.Span{{From: from, To: to}}
-	for _, s := range spans.Clip(j.unexplained(after), from, to) {
+	unexplained := spans.Clip(j.unexplained(after), from, to)
+	for _, s := range unexplained {
 		err = j.addRange(model.ChangeOldestGone, before, s.From, s.To)
-		expired = spans.Remove(expired, s.From, s.To)
 	}
 	if j.p.StartOf(before) >= j.p.StartOf(after) {
 		return err
 	}
-	for _, s := range expired {
+	for _, s := range spans.Without([]replica.Span{{From: from, To: to}}, unexplained) {
 		err = errors.Join(err, j.addRange(model.ChangeExpired, before, s.From, s.To))
 	}
 	return err

@@ -41,7 +41,7 @@ func (j *Finder) DroppedSince(before, after *model.Copy) (dropped []model.Loss, 
 	resent = spans.Without(offsets, spans.Without(offsets, retried))
 	var lost []replica.Span
 	for l := range model.Pieces(losses) {
-		if slices.Contains(l.Copies, before.Ref()) && spans.OverlapsMerged(offsets, *l.From, *l.To) {
+		if slices.Contains(l.Copies, before.Ref()) && spans.OverlapsSorted(offsets, *l.From, *l.To) {
 			dropped = append(dropped, *l)
 			lost = append(lost, replica.Span{From: *l.From, To: *l.To})
 		}

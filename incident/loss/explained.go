@@ -17,12 +17,13 @@ import (
 func explainedOffsets(p *model.Partition, leader *model.Copy, t *truncation, epochs []int32, all []truncation) ([]replica.Span, error) {
 	// Retention or a client had deleted the records below the broker's log start offset. They are lost only if
 	// another broker still had them.
-	out := []replica.Span{{From: t.to, To: t.firstKept(p)}}
+	var keptByOthers []replica.Span
 	for other := range lists.Pointers(all) {
 		if other.epoch == t.epoch && other.firstKept(p) < other.end {
-			out = spans.Remove(out, other.firstKept(p), other.end)
+			keptByOthers = append(keptByOthers, replica.Span{From: other.firstKept(p), To: other.end})
 		}
 	}
+	out := spans.Without([]replica.Span{{From: t.to, To: t.firstKept(p)}}, keptByOthers)
 	if c := t.copyBefore(p); c != nil { // its intact records have been compared with the leader's
 		for b, err := range diff.Outline(c.Content(), t.to, t.end) {
 			if err != nil {

@@ -133,15 +133,16 @@ func forkEpoch(p *model.Partition, leader *model.Copy, b *block.Block, header, l
 
 // forkLosses grades the offsets of c's damaged batch b, from an offset on, that no copy has in epoch e.
 func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *block.Block, from int64, e int32) (out []model.Loss) {
-	rest := spans.Clip([]replica.Span{{From: b.Base, To: b.Next()}}, from, math.MaxInt64)
+	var held []replica.Span
 	p := j.p
 	for o := range p.ReadableCopies {
 		for x := range logread.Each(read, o.Blocks(from, b.Next())) {
 			if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // an equal CRC means that the producer sent the batch again
-				rest = spans.Remove(rest, x.Base, x.Next())
+				held = append(held, replica.Span{From: x.Base, To: x.Next()})
 			}
 		}
 	}
+	rest := spans.Without([]replica.Span{{From: max(b.Base, from), To: b.Next()}}, held)
 	cause, election := traceCause(p, leader, from, e)
 	var witnesses commitment.Court
 	if c.Log.HighWatermark != nil && !shareLater(c, leader, e) {

@@ -193,9 +193,10 @@ func lostOf(p *model.Partition, leader *model.Copy, t *truncation, epochs []int3
 		return nil, nil
 	}
 	wasCut := func(e int32) bool { return e < t.epoch && (len(epochs) == 0 || slices.Contains(epochs, e)) }
+	var kept []replica.Span
 	for _, r := range slices.Concat(remote, log.Lineage) {
 		if wasCut(r.Epoch) {
-			whole = spans.Remove(whole, r.From, r.To)
+			kept = append(kept, replica.Span{From: r.From, To: r.To})
 		}
 	}
 	if compacted {
@@ -207,26 +208,27 @@ func lostOf(p *model.Partition, leader *model.Copy, t *truncation, epochs []int3
 				to = epochs[i+1].StartOffset
 			}
 			if wasCut(e.Epoch) {
-				whole = spans.Remove(whole, e.StartOffset, to)
+				kept = append(kept, replica.Span{From: e.StartOffset, To: to})
 			}
 		}
 	}
-	return whole, nil
+	return spans.Without(whole, kept), nil
 }
 
 // writtenSince removes from list the offsets at which the leader has records from before the truncation. Without
 // epochs, only their timestamps can show that they are not the truncated records.
 func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
 	at := lists.Last(t.lines).TimeMs
+	var older []replica.Span
 	for b, err := range diff.Exact(leader.Content()).Blocks(list[0].From, list[0].To) {
 		if err != nil {
 			return nil, err
 		}
 		if at < 0 || b.MaxTimestamp < at {
-			list = spans.Remove(list, b.Base, b.Next())
+			older = spans.Append(older, replica.Span{From: b.Base, To: b.Next()})
 		}
 	}
-	return list, nil
+	return spans.Without(list, older), nil
 }
 
 // keepOpen corrects the lost offsets of a truncation without an end. Only its first record is known to have existed, so

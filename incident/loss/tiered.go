@@ -116,18 +116,18 @@ func WithRemoteParts(p *model.Partition, candidate *model.Copy, losses []model.L
 			continue
 		}
 		for _, r := range p.RemotePartOf(h).Epochs {
-			rest := spans.Remove([]replica.Span{{From: r.From, To: r.To}}, math.MinInt64, max(remote.From, remote.Unknown.To))
+			explained := []replica.Span{{From: math.MinInt64, To: max(remote.From, remote.Unknown.To)}}
 			for _, x := range own {
 				if x.Epoch == r.Epoch {
-					rest = spans.Remove(rest, x.From, x.To)
+					explained = append(explained, replica.Span{From: x.From, To: x.To})
 				}
 			}
 			for l := range lists.Pointers(losses) {
 				if l.Overlaps(r.From, r.To) && l.To != nil && slices.Contains(l.Epochs, r.Epoch) {
-					rest = spans.Remove(rest, *l.From, *l.To)
+					explained = append(explained, replica.Span{From: *l.From, To: *l.To})
 				}
 			}
-			for _, s := range rest {
+			for _, s := range spans.Without([]replica.Span{{From: r.From, To: r.To}}, explained) {
 				losses = append(losses, remoteLoss(p, candidate, h, s, r.Epoch))
 			}
 		}

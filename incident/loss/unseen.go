@@ -59,13 +59,13 @@ func (a *account) hasLossOf(c *model.Copy) bool {
 func (a *account) uncopiedTraces(listed []model.Loss) (out []model.Loss) {
 	for _, h := range a.p.ReadableLive() {
 		from := max(startOnBroker(a.p, h), startOnBroker(a.p, a.leader))
-		unseen := spans.Clip(a.unseenOf(h), from, h.Log.LogEndOffset)
+		var shown []replica.Span
 		for _, l := range listed {
 			if slices.Contains(l.Epochs, h.EpochAt(*l.From)) {
-				unseen = spans.Remove(unseen, *l.From, *l.To)
+				shown = append(shown, replica.Span{From: *l.From, To: *l.To})
 			}
 		}
-		for _, s := range unseen {
+		for _, s := range spans.Without(spans.Clip(a.unseenOf(h), from, h.Log.LogEndOffset), shown) {
 			out = append(out, a.gradeUncopied(h, s)...)
 		}
 	}
@@ -113,13 +113,14 @@ func (a *account) markExpired(losses []model.Loss) {
 		if i < 0 {
 			continue
 		}
-		unseen := a.unseenOf(h)
+		var traced []replica.Span
 		for l := range lists.Pointers(losses) {
 			hasOffsets := l.From != nil && l.To != nil
 			if hasOffsets && l.Basis == "trace" && a.sameHistory(l, &losses[i]) {
-				unseen = spans.Remove(unseen, *l.From, *l.To)
+				traced = append(traced, replica.Span{From: *l.From, To: *l.To})
 			}
 		}
+		unseen := spans.Without(a.unseenOf(h), traced)
 		if len(unseen) == 0 {
 			if !model.AnyCounts(losses[:i]) && a.p.ForkOf(a.leader, h).MayBeEarlier() {
 				losses[i].Uncounted = "the logs may diverge in earlier segments, which retention has removed or which were not copied"

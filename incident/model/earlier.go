@@ -23,7 +23,7 @@ func (p *Partition) EarlierParts(c *Copy, from, to int64) (parts []EarlierPart) 
 		for _, s := range spans.Gaps(taken, max(from, e.From), min(to, end)) {
 			e.From = s.From
 			parts = append(parts, EarlierPart{e, s.To})
-			taken = spans.Merge(append(taken, s))
+			taken = spans.Insert(taken, s)
 		}
 	}
 	take(p.Earliest(c, to), to)

@@ -79,7 +79,7 @@ func (p *Partition) ReplacedInRemotePart(log, holder *Copy) (offsets []replica.S
 func (p *Partition) ReplacedBelowSegments(log, holder *Copy) []replica.Span {
 	newer := p.NewerBelowStart(log, holder)
 	if len(newer) > 0 {
-		newer = spans.Remove(newer, math.MinInt64, p.DeletedIn(holder))
+		newer = spans.Clip(newer, p.DeletedIn(holder), math.MaxInt64)
 	}
 	return spans.Merge(append(newer, p.ReplacedInRemotePart(log, holder)...))
 }

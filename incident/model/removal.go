@@ -68,7 +68,7 @@ func Branches(c *Copy, copies []*Copy) (list []Branch) {
 		for _, r := range other.Log.Lineage {
 			for _, s := range spans.Gaps(taken[r.Epoch], max(r.From, fork), r.To) {
 				list = append(list, Branch{other, s.From, s.To})
-				taken[r.Epoch] = spans.Merge(append(taken[r.Epoch], s))
+				taken[r.Epoch] = spans.Insert(taken[r.Epoch], s)
 			}
 		}
 	}

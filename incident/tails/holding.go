@@ -50,6 +50,7 @@ func holdingOf(p *model.Partition, c *model.Copy, newest *model.Copy) holding {
 	}
 	h.unflushed = l.Segments[first].BaseOffset
 	h.spans = []replica.Span{{From: l.Segments[0].BaseOffset, To: h.end}}
+	var lacked []replica.Span
 	for _, a := range slices.Concat(leadingGap(l), l.Anomalies.Kept) {
 		if a.File != nil {
 			continue
@@ -73,9 +74,10 @@ func holdingOf(p *model.Partition, c *model.Copy, newest *model.Copy) holding {
 			continue
 		}
 		if a.From >= 0 {
-			h.spans = spans.Remove(h.spans, a.From, a.To)
+			lacked = append(lacked, replica.Span{From: a.From, To: a.To})
 		}
 	}
+	h.spans = spans.Without(h.spans, lacked)
 	return h
 }
 

@@ -149,8 +149,8 @@ func (x *Extension) fill(r *Replica, own holding, sources []holding) {
 			if len(spans.Gaps(h.compacted, s.From, s.To)) > 0 {
 				r.Takes, r.From = append(r.Takes, Take{s, h.copy}), min(r.From, s.From)
 			}
-			lacking = spans.Remove(lacking, s.From, s.To)
 		}
+		lacking = spans.Without(lacking, h.spans)
 	}
 	slices.SortFunc(r.Takes, func(a, b Take) int { return cmp.Compare(a.From, b.From) })
 	// A start truncates the log at damage that no copy can replace. An old gap that all copies share is harmless.

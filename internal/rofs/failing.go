@@ -95,7 +95,7 @@ func (d *badDisks) markBad(o *osFile, pos int64) bool {
 	if d.files == nil {
 		d.files = map[string][]Range{}
 	}
-	d.files[o.path()] = spans.Merge(append(slices.Clone(known), sector))
+	d.files[o.path()] = spans.Insert(slices.Clone(known), sector)
 	if d.sectors.Add(1) > MaxBadSectors && d.stop != nil {
 		d.stop(ErrFailingDisk)
 	}

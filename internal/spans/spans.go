@@ -2,6 +2,7 @@ package spans
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 )
@@ -56,10 +57,24 @@ func ClipSorted[S ~span](list []S, from, to int64) []S {
 
 // Intersect returns the offsets that lie in both lists.
 func Intersect[S ~span](a, b []S) (out []S) {
+	clip := Clip[S]
+	if isSorted(b) {
+		clip = ClipSorted[S]
+	}
 	for _, s := range a {
-		out = append(out, Clip(b, span(s).From, span(s).To)...)
+		out = append(out, clip(b, span(s).From, span(s).To)...)
 	}
 	return out
+}
+
+// isSorted reports whether the ranges ascend and are disjoint, and none is empty.
+func isSorted[S ~span](list []S) bool {
+	for i, s := range list {
+		if span(s).From >= span(s).To || i > 0 && span(s).From < span(list[i-1]).To {
+			return false
+		}
+	}
+	return true
 }
 
 // Gaps returns the parts of [from, to) that a list, sorted by From, does not cover.
@@ -71,20 +86,6 @@ func Gaps[S ~span](list []S, from, to int64) (out []S) {
 		from = max(from, span(s).To)
 	}
 	return out
-}
-
-// Remove returns the ranges without the offsets [from, to).
-func Remove[S ~span](list []S, from, to int64) (out []S) {
-	for _, s := range list {
-		out = append(out, Gaps([]S{{from, to}}, span(s).From, span(s).To)...)
-	}
-	return out
-}
-
-// OverlapsMerged is Overlaps for a merged list, which can be long.
-func OverlapsMerged[S ~span](list []S, from, to int64) bool {
-	at := sort.Search(len(list), func(i int) bool { return from < span(list[i]).To })
-	return at < len(list) && span(list[at]).From < to
 }
 
 // Overlaps reports whether some range shares an offset with [from, to).
@@ -109,8 +110,12 @@ func OverlapsSorted[S ~span](list []S, from, to int64) bool {
 	return i < len(list) && span(list[i]).From < to
 }
 
-// Without returns the offsets of a list that another one lacks. The ranges of both must ascend and be disjoint.
+// Without returns the offsets of a list that another one lacks. The other's ranges may have any order. A call for each of them
+// would take quadratic time, so collect them first.
 func Without[S ~span](list, other []S) (out []S) {
+	if !isSorted(other) {
+		other = Merge(Clip(other, math.MinInt64, math.MaxInt64))
+	}
 	for _, s := range list {
 		from, to := span(s).From, span(s).To
 		out = append(out, Gaps(ClipSorted(other, from, to), from, to)...)

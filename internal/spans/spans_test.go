@@ -31,15 +31,17 @@ func TestAgainstBitSets(t *testing.T) {
 			for to := from + 1; to <= n; to++ {
 				r := bitsOf(span{from, to})
 				for name, ok := range map[string]bool{
-					"Insert":         slices.Equal(Insert(slices.Clone(list), span{from, to}), Merge(append(slices.Clone(list), span{from, to}))),
-					"Clip":           bitsOf(Clip(list, from, to)...) == set&r,
-					"Intersect":      bitsOf(Intersect(list, []span{{from, to}})...) == set&r,
-					"Gaps":           bitsOf(Gaps(list, from, to)...) == r&^set,
-					"Remove":         bitsOf(Remove(list, from, to)...) == set&^r,
-					"Overlaps":       Overlaps(list, from, to) == (set&r != 0),
-					"OverlapsSorted": OverlapsSorted(list, from, to) == (set&r != 0),
-					"ContainsSorted": ContainsSorted(list, from, to) == (set&r == r),
-					"Contains":       Contains(list, from, to) == (set&r == r),
+					"Insert":            slices.Equal(Insert(slices.Clone(list), span{from, to}), Merge(append(slices.Clone(list), span{from, to}))),
+					"Clip":              bitsOf(Clip(list, from, to)...) == set&r,
+					"Intersect":         bitsOf(Intersect(list, []span{{from, to}})...) == set&r,
+					"Gaps":              bitsOf(Gaps(list, from, to)...) == r&^set,
+					"Without":           bitsOf(Without(list, []span{{from, to}})...) == set&^r,
+					"Without, unsorted": bitsOf(Without([]span{{0, n}}, append([]span{{from, to}, {to, from}}, list...))...) == (1<<n-1)&^(set|r),
+					"Intersect, long":   bitsOf(Intersect([]span{{from, to}}, list)...) == set&r,
+					"Overlaps":          Overlaps(list, from, to) == (set&r != 0),
+					"OverlapsSorted":    OverlapsSorted(list, from, to) == (set&r != 0),
+					"ContainsSorted":    ContainsSorted(list, from, to) == (set&r == r),
+					"Contains":          Contains(list, from, to) == (set&r == r),
 				} {
 					if !ok {
 						t.Errorf("%s(%v, %d, %d)", name, list, from, to)

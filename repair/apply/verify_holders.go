@@ -34,7 +34,7 @@ func (l *layout) checkHolders() error {
 					if _, isKnown := lacked[log]; !isKnown {
 						lacked[log] = l.removedFrom(log)
 					}
-					if spans.OverlapsMerged(lacked[log], claim.From, claim.To) || l.endsBelow(log, claim.To) {
+					if spans.OverlapsSorted(lacked[log], claim.From, claim.To) || l.endsBelow(log, claim.To) {
 						return refused("action %s says that broker %d keeps %s of %s, but that replica lacks them after this plan. Make a new plan; nothing was written",
 							a.ID, id, words.Offsets(claim.From, claim.To), a.Partition)
 					}

@@ -38,7 +38,7 @@ func (b *Planner) settleHolders() {
 		for a := range lists.Pointers(p.Actions) {
 			settle := func(holders *[]int32, from, to int64) {
 				before := len(*holders)
-				*holders = slices.DeleteFunc(slices.Clone(*holders), func(id int32) bool { return spans.OverlapsMerged(lacked[brokerLog{id, a.Partition}], from, to) })
+				*holders = slices.DeleteFunc(slices.Clone(*holders), func(id int32) bool { return spans.OverlapsSorted(lacked[brokerLog{id, a.Partition}], from, to) })
 				changed = changed || len(*holders) < before
 			}
 			for l := range lists.Pointers(a.Loses) {

@@ -185,7 +185,7 @@ func (s *source) is(ref model.CopyRef) bool {
 	return ref.State == s.state && (ref.File == s.log.Dir().Dir || ref.File == s.id())
 }
 
-func (s *source) isLost(offset int64) bool { return spans.OverlapsMerged(s.lost, offset, offset+1) }
+func (s *source) isLost(offset int64) bool { return spans.OverlapsSorted(s.lost, offset, offset+1) }
 
 // hides reports whether a list leaves out a record. A narrowed list of the metadata log hides NO_OP, and any other one
 // all records without a fault.

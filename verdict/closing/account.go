@@ -157,7 +157,7 @@ func (a *account) findLacks(sources []*model.Copy) {
 	seen := a.seen[a.key]
 	for _, c := range sources {
 		own := keep.Intact(a.old, c)
-		own.Remove(math.MinInt64, max(a.logStart(), a.old.DeletedIn(c)))
+		own.Remove(replica.Span{From: math.MinInt64, To: max(a.logStart(), a.old.DeletedIn(c))})
 		for epoch, s := range own.Without(seen).All() {
 			for _, part := range spans.ClipSorted(a.removed, s.From, s.To) {
 				a.addLack(keep.Piece{Span: part, Epoch: epoch, Copy: c}, nil).removed = true
@@ -167,7 +167,7 @@ func (a *account) findLacks(sources []*model.Copy) {
 		lacked := own.Without(a.held)
 		lacked.Merge(a.otherBatches(c, own.Without(lacked)))
 		if cleaned := a.cleanedStart(c); cleaned.From < cleaned.To {
-			lacked.Remove(cleaned.From, cleaned.To)
+			lacked.Remove(cleaned)
 		}
 		for epoch, s := range lacked.Without(seen).All() {
 			x := a.addLack(keep.Piece{Span: s, Epoch: epoch, Copy: c}, nil)

@@ -22,7 +22,7 @@ func (a *account) newlyReported() keep.Holding {
 	for _, grade := range []commitment.Grade{commitment.Yes, commitment.No, commitment.Unknown} {
 		reported.Merge(a.grades[gradeKey{a.key, grade}])
 	}
-	reported.Remove(math.MinInt64, a.logStart())
+	reported.Remove(replica.Span{From: math.MinInt64, To: a.logStart()})
 	fresh := reported.Without(a.held).Without(a.seen[a.key]).Without(a.cleaned[a.key])
 	reported.Merge(a.cleaned[a.key])
 	a.cleaned[a.key] = reported

@@ -83,5 +83,5 @@ func (a *account) addSkip(c *topics.Commit, skipped receipt.Span) {
 		g.Positions = append(g.Positions, receipt.Position{Topic: a.now.Topic, Partition: a.now.Number, Before: c.Offset, After: c.Offset})
 	}
 	p := &g.Positions[at]
-	p.MayHaveSkipped = spans.Merge(append(p.MayHaveSkipped, skipped))
+	p.MayHaveSkipped = spans.Insert(p.MayHaveSkipped, skipped)
 }

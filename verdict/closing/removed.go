@@ -40,7 +40,7 @@ func (a *account) findRemoved(sources []*model.Copy) {
 		// The new log has taken over the start of a replica whose oldest segments were removed by hand.
 		if s := a.old.UnexcusedOf(c); s.From < s.To && s.To == l.LogStartOffset && c.Extent().Recorded < c.Extent().Local {
 			a.expiredBelow = min(a.expiredBelow, s.From)
-			a.removed = spans.Merge(append(a.removed, s))
+			a.removed = spans.Insert(a.removed, s)
 		}
 	}
 	if a.now.Compacted() {

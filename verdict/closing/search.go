@@ -191,11 +191,15 @@ func (a *account) eachNewRecord(use func(record), isDone func() bool) (searched 
 	// A quick bundle lacks the hashes of older records. The first evidence may have those, such as a producer's retries.
 	for _, c := range keep.Sources(a.old) {
 		own := keep.Intact(a.old, c)
-		for _, shared := range own.Without(own.Without(a.held)).All() {
-			for _, s := range spans.Clip(unread, shared.From, shared.To) {
-				unread = spans.Merge(append(spans.Remove(unread, s.From, s.To), a.searchRange(c.Log, s.From, s.To, use, isDone)...))
-			}
+		var shared []replica.Span
+		for _, s := range own.Without(own.Without(a.held)).All() {
+			shared = append(shared, s)
 		}
+		left := spans.Without(unread, shared)
+		for _, s := range spans.Intersect(spans.Merge(shared), unread) {
+			left = append(left, a.searchRange(c.Log, s.From, s.To, use, isDone)...)
+		}
+		unread = spans.Merge(left)
 	}
 	return len(unread) == 0
 }

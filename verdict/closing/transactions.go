@@ -42,7 +42,7 @@ func (a *account) addHidden(sources []*model.Copy) {
 			}
 			for _, part := range spans.Gaps(a.hidden[key], max(s.From, t.From), min(s.To, t.To)) {
 				a.addLack(keep.Piece{Span: part, Epoch: epoch, Copy: sources[at]}, &t.ProducerID)
-				a.hidden[key] = spans.Merge(append(a.hidden[key], part))
+				a.hidden[key] = spans.Insert(a.hidden[key], part)
 			}
 		}
 	}

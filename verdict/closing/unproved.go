@@ -145,7 +145,7 @@ func (a *account) hasLostMarkerOfRemote(c *model.Copy, producer int64, t transac
 		return false
 	}
 	isRemote := a.expiredBelow <= t.First && t.First < a.leader.Log.LogStartOffset && a.holds(c, t.First)
-	isAccountedFor := spans.OverlapsMerged(a.hidden[fmt.Sprint(a.key, producer)], t.First, t.First+1)
+	isAccountedFor := spans.OverlapsSorted(a.hidden[fmt.Sprint(a.key, producer)], t.First, t.First+1)
 	return isRemote && !a.holds(c, t.Marker) && !isAccountedFor
 }
 
@@ -192,7 +192,7 @@ func (a *account) addUnproved(c *model.Copy, producer int64, t transaction, lack
 }
 
 func hasAny(h keep.Holding, b *block.Block) bool {
-	return spans.OverlapsMerged(h[b.Epoch], b.Base, b.Next()) || spans.OverlapsMerged(h[keep.AnyEpoch], b.Base, b.Next())
+	return spans.OverlapsSorted(h[b.Epoch], b.Base, b.Next()) || spans.OverlapsSorted(h[keep.AnyEpoch], b.Base, b.Next())
 }
 
 // isHidden reports whether the new log has a batch of t without a commit, after a fault that may have taken its marker.

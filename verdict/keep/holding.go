@@ -28,10 +28,11 @@ func (h Holding) Add(epoch int32, from, to int64) {
 	}
 }
 
-// Remove removes the offsets [from, to) from every epoch.
-func (h Holding) Remove(from, to int64) {
+// Remove removes some offsets from every epoch.
+func (h Holding) Remove(offsets ...replica.Span) {
+	offsets = spans.Merge(spans.Clip(offsets, math.MinInt64, math.MaxInt64))
 	for epoch, list := range h {
-		h[epoch] = spans.Remove(list, from, to)
+		h[epoch] = spans.Without(list, offsets)
 	}
 }
 
@@ -148,11 +149,11 @@ func afterStart(p *model.Partition, c *model.Copy) Holding {
 		}
 	}
 	if end < math.MaxInt64 {
-		h.Remove(end, math.MaxInt64)
+		h.Remove(replica.Span{From: end, To: math.MaxInt64})
 	}
 	h.Merge(belowSegments(p, c))
 	if s := p.UnexcusedOf(c); s.From < s.To {
-		h.Remove(s.From, s.To)
+		h.Remove(s)
 	}
 	return h
 }

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/model"
 	"kafsck/incident/scenario"
+	"kafsck/replica"
 	"kafsck/verdict/keep"
 )
 
@@ -27,7 +28,7 @@ func TestHoldingIsASetOfRecords(t *testing.T) {
 			from := random.Int64N(20)
 			to := from + random.Int64N(8)
 			if random.IntN(4) == 0 {
-				h.Remove(from, to)
+				h.Remove(replica.Span{From: from, To: to})
 				maps.DeleteFunc(set, func(r record, _ bool) bool { return from <= r.offset && r.offset < to })
 				continue
 			}

@@ -19,7 +19,7 @@ func Served(p *model.Partition, c *model.Copy) Holding {
 		h.Add(r.Epoch, r.From, r.To)
 	}
 	if lost, isLost := past.LostBeforeUpload(p, c); isLost {
-		h.Remove(lost.From, lost.To)
+		h.Remove(replica.Span{From: lost.From, To: lost.To})
 	}
 	h.Merge(Intact(p, c))
 	return h
@@ -53,9 +53,7 @@ func belowSegments(p *model.Partition, c *model.Copy) Holding {
 	}
 	h.Add(AnyEpoch, math.MinInt64, start)
 	for other := range p.ReadableCopies {
-		for _, s := range p.NewerBelowStart(c, other) {
-			h.Remove(s.From, s.To)
-		}
+		h.Remove(p.NewerBelowStart(c, other)...)
 	}
 	return h
 }
