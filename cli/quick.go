@@ -106,13 +106,3 @@ func withQuick(verbs request.Verbs, again func(verb string, extra ...string) str
 		return again(verb, extra...)
 	}
 }
-
-// fullRunCommand returns the command for the full verdict after a run with --quick, else "".
-func fullRunCommand(r *request.Request) string {
-	if !r.Quick {
-		return ""
-	}
-	full := r.Without(statement.Quick)
-	full.Folder = nil // the folder may have stored --quick, so the command names its evidence
-	return full.Command("")
-}

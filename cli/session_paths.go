@@ -38,8 +38,7 @@ func (s *session) newPaths(opt *incident.Options) *page.Paths {
 		ByPartition:     len(s.in.Topics) > 0,
 		LostFound:       runbook.LostFound{Find: input.LostFound(s.c, s.inc.Clusters), ShowsAll: r.Full || s.app.JSON},
 		TakeSteps:       s.app.TakeSteps,
-		InFull:          fullRunCommand(r),
-		LacksPartitions: s.lacksPartitions, Nodes: table, WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
+		LacksPartitions: s.lacksPartitions, Nodes: table, Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }
 

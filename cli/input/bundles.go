@@ -43,30 +43,11 @@ func RefuseBundles(c *logdir.Case, what string) error {
 	return nil
 }
 
-// WithoutRecords returns the names of the brokers that are given as bundles without any records.
-func WithoutRecords(c *logdir.Case) (names []string) {
-	for _, b := range c.Brokers {
-		if d := b.Dirs[0].Collected; d != nil && !d.LogDir.Bundle.WithRecords && !supplementedWithRecords(b) {
-			names = append(names, b.String())
-		}
-	}
-	return names
-}
-
 // HasQuickBundle reports whether a bundle among the inputs was collected with --quick.
 func HasQuickBundle(c *logdir.Case) bool {
 	return slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool {
 		d := b.Dirs[0].Collected
 		return d != nil && d.LogDir.Bundle.Quick
-	})
-}
-
-func supplementedWithRecords(b *logdir.Broker) bool {
-	withRecords := func(l *bundle.Listing) bool { return l.LogDir.Bundle.WithRecords }
-	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
-		return slices.ContainsFunc(d.Partitions, func(p *logdir.Partition) bool {
-			return p.Collected != nil && slices.ContainsFunc(p.Collected.Supplements(), withRecords)
-		})
 	})
 }
 

@@ -6,6 +6,7 @@
 //
 // The carried state mirrors Go types by field name, and later releases must read it. So a carried
 // type may gain fields whose zero value means "as before", but its fields and constants must keep
-// their names, types and values. An older kafsck refuses a state with fields that it does not know.
+// their names, types and values. A field that nothing reads may go if deletedFields lists it. A state
+// with any other unknown field is refused.
 // docs/reference/json.md describes the lines.
 package shard

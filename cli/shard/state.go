@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"reflect"
 
 	"github.com/fxamacker/cbor/v2"
 )
@@ -15,7 +16,7 @@ import (
 // is used because JSON would alter names that are not UTF-8, and gob cannot distinguish a pointer
 // to 0 from nil.
 
-// stateFormat stays the same while the carried types only gain fields.
+// stateFormat stays the same while the carried types only gain fields, or lose those of deletedFields.
 const stateFormat = 1
 
 // maxItemBytes limits one decompressed item.
@@ -42,22 +43,31 @@ func (e *encoder) encode(item any) {
 
 type decoder struct {
 	limit io.LimitedReader
+	mode  cbor.DecMode
 	items *cbor.Decoder
 }
 
 func newDecoder(packed []byte) *decoder {
 	mode, _ := cbor.DecOptions{UTF8: cbor.UTF8DecodeInvalid, ExtraReturnErrors: cbor.ExtraDecErrorUnknownField,
 		MaxArrayElements: 1 << 22, MaxMapPairs: math.MaxInt32}.DecMode()
-	d := &decoder{limit: io.LimitedReader{R: flate.NewReader(bytes.NewReader(packed))}}
+	d := &decoder{mode: mode, limit: io.LimitedReader{R: flate.NewReader(bytes.NewReader(packed))}}
 	d.items = mode.NewDecoder(&d.limit)
 	return d
 }
 
 func (d *decoder) decode(item any) error {
 	d.limit.N = maxItemBytes
-	err := d.items.Decode(item)
+	var raw cbor.RawMessage
+	err := d.items.Decode(&raw)
 	if err != nil && d.limit.N == 0 {
 		return errors.New("an item is larger than 256 MiB")
+	}
+	if err != nil {
+		return err
+	}
+	err = d.mode.Unmarshal(raw, item)
+	if _, isUnknown := errors.AsType[*cbor.UnknownFieldError](err); isUnknown {
+		return d.mode.Unmarshal(d.withoutDeleted(raw, reflect.TypeOf(item)), item)
 	}
 	return err
 }

@@ -38,8 +38,6 @@ type Paths struct {
 	CommandConfig string
 	// Online is zero without --bootstrap-server.
 	Online runbook.Online `json:"-"`
-	// InFull is the command for the full verdict after a run with --quick, else "".
-	InFull string
 	// Mixed says which brokers belong to which cluster. It is "" if there is only one cluster.
 	Mixed string
 	// Newer has a sentence for each sign of a Kafka release that is newer than kafsck.
@@ -74,8 +72,6 @@ type Paths struct {
 	// Bundles are the brokers that were given as bundles, and Unsure those that may or may not have been running.
 	Bundles []verdict.BundledBroker
 	Unsure  []model.BrokerRef
-	// WithoutRecords names the brokers whose bundles hold no records.
-	WithoutRecords []string
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
 	LacksPartitions bool
 	// WithoutDirectory names those partitions, and UnreadPaths the inputs that could not be read.
@@ -94,8 +90,6 @@ type Paths struct {
 	Nodes nodes.Table
 	// Locked takes the place of Nodes in the shards of earlier releases.
 	Locked []int32
-	// QuickBundles is set if a bundle was collected with --quick, so that new ones should be too.
-	QuickBundles bool
 	// Unfinished are the interrupted repairs among the inputs.
 	Unfinished []runbook.Unfinished `json:"-"`
 }
