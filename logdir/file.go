@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kafsck/internal/rofs"
+	"kafsck/segment"
 )
 
 // Kind is what a name says a file is.
@@ -84,6 +85,11 @@ type Owner struct {
 // Open opens the file, which must be a regular one, for reading at positions. Reads go on after a bad sector,
 // which reads as zeros: ask [File.Unreadable] afterwards.
 func (f *File) Open() (rofs.File, error) { return f.tree().Open(f.name) }
+
+// OpenError returns the *segment.ReadError for the failure to open the file.
+func (f *File) OpenError(err error) error {
+	return &segment.ReadError{Path: f.Path, Op: "open", Err: err}
+}
 
 func (f *File) tree() rofs.FS {
 	fsys := f.fsys

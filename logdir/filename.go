@@ -163,8 +163,8 @@ func (k Kind) marksLogDir() bool {
 	return false
 }
 
-// marksPartition reports whether only a partition directory can have this file.
-func (k Kind) marksPartition() bool {
+// MarksPartition reports whether only a partition directory can have this file.
+func (k Kind) MarksPartition() bool {
 	switch k {
 	case KindLog, KindIndex, KindTimeIndex, KindTxnIndex, KindProducerSnapshot, KindMetadataSnapshot,
 		KindEpochs, KindPartitionMetadata, KindQuorumState:

@@ -30,7 +30,7 @@ func CountOwnFiles(folder fs.FS) (count int) {
 
 // IsKafkaFile reports whether Kafka gives this name to a file of a log directory or of a partition.
 func IsKafkaFile(name string) bool {
-	return parseLogDirFile(name).kind != KindOther || parseFileName(name).kind.marksPartition()
+	return parseLogDirFile(name).kind != KindOther || parseFileName(name).kind.MarksPartition()
 }
 
 // MayBeInLogDir reports whether a name is that of an entry which a broker, a file system or kafsck puts into a log directory.

@@ -363,7 +363,7 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 	}
 	file := d.newFile(f, e, fn)
 	d.describeOrigin(f, e, file)
-	if fn.kind.marksPartition() {
+	if fn.kind.MarksPartition() {
 		d.refuseOdd(file)
 	} else if fn.kind != KindBadSegmentName || d.recovers() { // repair and salvage handle such a name themselves
 		d.checkUnused(f, e)

@@ -147,5 +147,8 @@ type Segment struct {
 	Log, Index, TimeIndex, TxnIndex, Snapshot *File
 }
 
+// HasSuffix reports whether the segment is being replaced or deleted.
+func (s *Segment) HasSuffix() bool { return s.Suffix != NoSuffix }
+
 // HasCurrentLog reports whether the segment has a .log file without a suffix such as .deleted.
 func (s *Segment) HasCurrentLog() bool { return s.Log != nil && s.Suffix == NoSuffix }

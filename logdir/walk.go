@@ -183,7 +183,7 @@ func (f *folder) kind() folderKind {
 		if parseLogDirFile(e.ownName()).kind.marksLogDir() {
 			return logDirFolder
 		}
-		if parseFileName(e.ownName()).kind.marksPartition() {
+		if parseFileName(e.ownName()).kind.MarksPartition() {
 			kind = partitionFolder
 		}
 	}

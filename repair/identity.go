@@ -101,7 +101,7 @@ func (w *dirPlanner) correctTopicID() {
 // riskOfTopicID says what it risks to give another cluster's log this cluster's topic id, or returns "" for any other log.
 // That is allowed only if the user has named the kind of action. Otherwise the plan lists only the warning, in place of the findings in list.
 func (b *builder) riskOfTopicID(dir *logdir.Partition, list []*locatedFinding) (risk string, isAllowed bool) {
-	isWarning := func(x *locatedFinding) bool { return assemble.WarnsOfOtherCluster(x.Finding) }
+	isWarning := func(x *locatedFinding) bool { return x.WarnsOfOtherCluster() }
 	if !slices.ContainsFunc(b.findingsByDir[dir], isWarning) {
 		return "", true
 	}

@@ -139,7 +139,7 @@ func (w *dirPlanner) fetch(r *logedit.Restoration) (*model.Copy, *plan.Unpatched
 	if w.Check(w.Ctx.Err()); ending.Outcome != restorecall.Complete {
 		return nil, unpatchedBy(ending, &q, state.Log)
 	}
-	donor := w.FetchedCopy(w.Leaders.Files, w.p, state.Leader, needed[0].From)
+	donor := w.FetchedCopy(w.Leaders.Files, w.p, needed[0].From)
 	if donor == nil {
 		return nil, nil
 	}

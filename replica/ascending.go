@@ -11,8 +11,7 @@ import (
 // Ascending divides the segments into lists whose offsets do not overlap. There is more than one only if a copy of a running
 // broker has both the cleaner's output and an original. Nothing is read of a log that shows no sign of the cleaner.
 func (s *Source) Ascending(ctx context.Context) (lists [][]*logdir.Segment) {
-	isRenamed := func(seg *logdir.Segment) bool { return seg.Suffix != logdir.NoSuffix }
-	mayOverlap := s.Partition.Cleaner().IsListed() || slices.ContainsFunc(s.Partition.Segments, isRenamed)
+	mayOverlap := s.Partition.Cleaner().IsListed() || slices.ContainsFunc(s.Partition.Segments, (*logdir.Segment).HasSuffix)
 	if !mayOverlap || !s.ownsDirectory() || s.Partition.Collected != nil {
 		return [][]*logdir.Segment{s.Segments}
 	}

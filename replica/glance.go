@@ -104,7 +104,7 @@ func (l *Log) glanceAtSnapshot(i int, f *logdir.File) error {
 	}
 	r, err := f.Open()
 	if err != nil {
-		return readfile.OpenError(f, err)
+		return f.OpenError(err)
 	}
 	defer r.Close()
 	p, err := segment.WalkSnapshot(r, f.Size, func(segment.ProducerEntry) {})

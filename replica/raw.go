@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"kafsck/internal/rofs"
-	"kafsck/replica/readfile"
 	"kafsck/segment"
 )
 
@@ -48,7 +47,7 @@ func (l *Log) ReadRaw(seg int, position, length int64, buf []byte) ([]byte, erro
 		r.close()
 		file, err := f.Open()
 		if err != nil {
-			return buf, readfile.OpenError(f, err)
+			return buf, f.OpenError(err)
 		}
 		r.file, r.segment = file, seg
 	}

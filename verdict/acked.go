@@ -12,11 +12,17 @@ type Acked struct {
 }
 
 func (a *Acked) add(p *model.Partition) {
-	counts := map[model.AckFate]*int{model.AckOnLeader: &a.OnLeader, model.AckElsewhere: &a.Elsewhere, model.AckRemoved: &a.Removed, model.AckGone: &a.Gone}
 	for _, r := range p.Acked {
-		if n := counts[r.Fate]; n != nil {
-			*n++
-		} else {
+		switch r.Fate {
+		case model.AckOnLeader:
+			a.OnLeader++
+		case model.AckElsewhere:
+			a.Elsewhere++
+		case model.AckRemoved:
+			a.Removed++
+		case model.AckGone:
+			a.Gone++
+		default:
 			a.Unknown++
 		}
 	}

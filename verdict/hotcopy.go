@@ -5,25 +5,6 @@ import (
 	"kafsck/internal/words"
 )
 
-// BetterCopy explains why a hot copy leaves ranges undetermined, and how to get a better copy.
-const BetterCopy = hotCopyDoubt + "add a controller's __cluster_metadata-0 that was copied a minute later. Or take " + newCopy
-
-const (
-	hotCopyDoubt = "A copy of a running broker can lack records that were never lost. To find out, "
-	newCopy      = "a new copy, from the stopped broker or from a snapshot of its volume."
-)
-
-// BetterCopy returns the constant BetterCopy, or different advice if the cluster uses ZooKeeper.
-func (w Wait) BetterCopy() string {
-	switch {
-	case w.HasZooKeeper, w.IsOwnController:
-		return hotCopyDoubt + "take " + newCopy
-	case w.ZooKeeper:
-		return hotCopyDoubt + "add ZooKeeper's version-2 directory, copied a minute later. Or take " + newCopy
-	}
-	return BetterCopy
-}
-
 // HotCopy says which brokers were copied while they ran, or returns "".
 func HotCopy(copies []model.HotCopy) string {
 	if len(copies) == 0 {

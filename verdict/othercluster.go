@@ -17,7 +17,7 @@ type OtherCluster struct {
 }
 
 func (x *OtherCluster) add(p *model.Partition) {
-	for _, f := range lists.Filter(p.Findings, warnsOfOtherCluster) {
+	for _, f := range lists.Filter(p.Findings, finding.Finding.WarnsOfOtherCluster) {
 		x.Brokers = Union(x.Brokers, BrokerNamed(f.At.Broker)...)
 		if IsInternal(p.Topic) {
 			x.Internal = lists.AppendNew(slices.Clip(x.Internal), p.Name)
@@ -28,11 +28,7 @@ func (x *OtherCluster) add(p *model.Partition) {
 	}
 }
 
-func warnsOfOtherCluster(f finding.Finding) bool {
-	return f.Code == finding.LogOfOtherCluster && f.Severity > finding.Note
-}
-
 // showsOlderMetadata reports whether a partition's logs are newer than the metadata, and not from another cluster.
 func showsOlderMetadata(p *model.Partition) bool {
-	return p.Stale && len(p.Live()) > 0 && !slices.ContainsFunc(p.Findings, warnsOfOtherCluster)
+	return p.Stale && len(p.Live()) > 0 && !slices.ContainsFunc(p.Findings, finding.Finding.WarnsOfOtherCluster)
 }

@@ -242,7 +242,7 @@ func (t *StartTally) Add(p *model.Partition) (effects StartEffects) {
 	for _, ps := range p.Starts {
 		comesUp := ps.Outcome == broker.OK && ps.Start.Doubt == "" && ps.Start.MetadataLoss == ""
 		mixesClusters := !p.Metadata.Foreign && slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
-			return warnsOfOtherCluster(f) && f.At.Broker == ps.Start.Broker.Name
+			return f.WarnsOfOtherCluster() && f.At.Broker == ps.Start.Broker.Name
 		})
 		effects |= t.note(ps.Start.Broker, DirectoryEffects(ps)|StartStale.when(stale && comesUp)|StartMixesClusters.when(mixesClusters))
 		gone := ps.Gone

@@ -207,7 +207,7 @@ func (in *Inputs) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fil
 		return fileOwner{}
 	}
 	dir := filepath.Dir(abs)
-	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && isPartitionFile(f.Kind) {
+	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && f.Kind.MarksPartition() { // other parents may be very large
 		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: in.Opener, AsBroker: true})
 		if in.Last > 0 { // it reads the index
 			in.around = append(in.around, c)
@@ -236,17 +236,6 @@ func (in *Inputs) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fil
 		return fileOwner{broker: &model.BrokerRef{ID: m.NodeID, Known: true, Name: strconv.Itoa(int(m.NodeID))}}
 	}
 	return fileOwner{}
-}
-
-// isPartitionFile reports whether files of this kind belong in a partition directory. ownerOf lists
-// the parent directory only for these, since other parents may be very large.
-func isPartitionFile(k logdir.Kind) bool {
-	switch k {
-	case logdir.KindLog, logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot,
-		logdir.KindMetadataSnapshot, logdir.KindEpochs, logdir.KindPartitionMetadata, logdir.KindQuorumState:
-		return true
-	}
-	return false
 }
 
 func ownerOfPartition(p *logdir.Partition) fileOwner {

@@ -92,8 +92,6 @@ func (c *comparison) suspectGaps() []replica.Span {
 	return spans.Clip(spans.Merge(append(between, inside...)), from, to)
 }
 
-func isRenamed(s *logdir.Segment) bool { return s.Suffix != logdir.NoSuffix }
-
 func isSwapped(s *logdir.Segment) bool { return s.Suffix == logdir.Swap }
 
 // ownCleaning returns how far the replica's cleaner can have come. That writes its offset only when it has finished, and never
@@ -101,7 +99,7 @@ func isSwapped(s *logdir.Segment) bool { return s.Suffix == logdir.Swap }
 func (c *comparison) ownCleaning() int64 {
 	log := c.own.Log
 	end := log.Partition.Cleaner().Possible
-	for _, s := range lists.Filter(log.Partition.Segments, isRenamed) {
+	for _, s := range lists.Filter(log.Partition.Segments, (*logdir.Segment).HasSuffix) {
 		if next, found := lists.Find(log.Segments, func(next *logdir.Segment) bool { return next.BaseOffset > s.BaseOffset }); found {
 			end = max(end, next.BaseOffset)
 		}

@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/internal/spans"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -118,9 +119,10 @@ func (c *comparison) judgeBeside(leader *model.Copy, s *model.Suspicion) {
 	}
 	c.WasFetched = true
 	lacked, leaderLacks := c.lackedValues(&pair)
+	gaps := c.suspectGaps()
 	for _, m := range pair.Missed {
 		switch {
-		case m.Index == leader.Index && c.holeIn(m.Values) != nil:
+		case m.Index == leader.Index && holeIn(gaps, m.Values) != nil:
 			// Either this replica has lost those values, or the leader has missed their tombstones. The first is assumed only if
 			// nothing shows that the leader was away for long enough. The backup of a refetch keeps the other explanation.
 			wasAwayTooLong := m.RetentionMs >= 0
@@ -132,7 +134,7 @@ func (c *comparison) judgeBeside(leader *model.Copy, s *model.Suspicion) {
 			s.Values = spans.Merge(append(s.Values, m.Ranges...))
 		}
 	}
-	hole := c.holeIn(spans.Merge(lacked))
+	hole := holeIn(gaps, spans.Merge(lacked))
 	switch {
 	case leaderLacks, hole == nil && len(lacked) > 0:
 		s.Result = model.KeysDiffer
@@ -170,12 +172,12 @@ func (c *comparison) lackedValues(pair *model.Partition) (lacked []replica.Span,
 // mayBeCleaning reports whether a running broker's segments may have been listed while they were being replaced. The old files stay
 // for a minute, so a listing without any is consistent.
 func (c *comparison) mayBeCleaning() bool {
-	return c.own.Activity().IsLocked() && slices.ContainsFunc(c.own.Log.Partition.Segments, isRenamed)
+	return c.own.Activity().IsLocked() && slices.ContainsFunc(c.own.Log.Partition.Segments, (*logdir.Segment).HasSuffix)
 }
 
-// holeIn returns where the first suspect gap begins that has some of the offsets, or nil.
-func (c *comparison) holeIn(offsets []replica.Span) *int64 {
-	gap, found := lists.Find(c.suspectGaps(), func(gap replica.Span) bool { return spans.OverlapsSorted(offsets, gap.From, gap.To) })
+// holeIn returns where the first gap begins that has some of the offsets, or nil.
+func holeIn(gaps, offsets []replica.Span) *int64 {
+	gap, found := lists.Find(gaps, func(gap replica.Span) bool { return spans.OverlapsSorted(offsets, gap.From, gap.To) })
 	if !found {
 		return nil
 	}

@@ -138,3 +138,6 @@ func (f *Finding) AddAbout(file, format string, args ...any) {
 func (f *Finding) Concerns(file string) bool {
 	return f.At.File == file || slices.Contains(f.Files, file)
 }
+
+// WarnsOfOtherCluster reports whether the finding says that another cluster has written a log, and is more than a note.
+func (f Finding) WarnsOfOtherCluster() bool { return f.Code == LogOfOtherCluster && f.Severity > Note }

@@ -9,7 +9,6 @@ import (
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
 	"kafsck/logdir"
-	"kafsck/replica"
 )
 
 // CompareStarts reports the replicas that begin later than the files explain. It runs after the search for losses, because
@@ -31,7 +30,7 @@ func CompareStarts(opt *model.Options, p *model.Partition) {
 			c.AtStart = max(c.AtStart, model.KeepsHole)
 		}
 		p.Findings = append(p.Findings, f)
-		p.Divergences = append(p.Divergences, startDivergence(p, c, holder, offsets))
+		p.Divergences = append(p.Divergences, p.OneSided(diff.LogStart, offsets, c, holder, holder))
 	}
 }
 
@@ -40,19 +39,6 @@ func hasFaultOfStart(p *model.Partition, c *model.Copy) bool {
 		isOfStart := f.Code == finding.OldestSegmentRemoved || f.Code == finding.EpochFileLacksRemote
 		return isOfStart && f.Severity > finding.Note && f.At.Broker == c.Broker.Name
 	})
-}
-
-func startDivergence(p *model.Partition, c, holder *model.Copy, s replica.Span) model.Divergence {
-	d := model.Divergence{A: holder, B: c}
-	d.Divergence = diff.Divergence{Kind: diff.LogStart, From: s.From, To: s.To, CommonEnd: s.From, Bad: 1}
-	if c == p.Ruling.LeaderCopy {
-		d.A, d.B = c, holder
-		d.Bad = 0
-	}
-	d.Ruled = p.Ruling.Judged && d.A == p.Ruling.LeaderCopy
-	d.Sides[d.Bad] = diff.Side{Index: d.Bad, From: s.From, To: s.From, Epochs: []int32{}}
-	d.Sides[1-d.Bad] = diff.Side{Index: 1 - d.Bad, From: s.From, To: s.To, Epochs: append([]int32{}, holder.Log.Epochs().In(s.From, s.To)...)}
-	return d
 }
 
 // DoubtOldest calls the offsets undetermined that only the epoch file of a replica shows. Its oldest segments were either

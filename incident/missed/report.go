@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"kafsck/broker/clusterstate"
-	"kafsck/diff"
 	"kafsck/incident/finding"
 	"kafsck/incident/model"
 	"kafsck/internal/lists"
@@ -54,17 +53,8 @@ func isRepairable(p *model.Partition, m *model.Missed) bool {
 func divergenceOf(p *model.Partition, m *model.Missed) model.Divergence {
 	holder := p.HolderOf(m)
 	witness, _ := lists.Find(p.ReadableLive(), func(c *model.Copy) bool { return c.Broker == m.Witness })
-	from := m.Ranges[0].From
-	to := lists.Last(m.Ranges).To
-	d := model.Divergence{A: witness, B: holder, Missed: m}
-	d.Divergence = diff.Divergence{Kind: m.Kind(), From: from, To: to, CommonEnd: from, Bad: 1}
-	if holder == p.Ruling.LeaderCopy {
-		d.A, d.B = holder, witness
-		d.Bad = 0
-	}
-	d.Ruled = p.Ruling.Judged && d.A == p.Ruling.LeaderCopy
-	d.Sides[d.Bad] = diff.Side{Index: d.Bad, From: from, To: to, Epochs: holder.Log.Epochs().In(from, to)}
-	d.Sides[1-d.Bad] = diff.Side{Index: 1 - d.Bad, From: from, To: from, Epochs: []int32{}}
+	d := p.OneSided(m.Kind(), replica.Span{From: m.Ranges[0].From, To: lists.Last(m.Ranges).To}, holder, witness, holder)
+	d.Missed = m
 	return d
 }
 

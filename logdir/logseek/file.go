@@ -26,7 +26,7 @@ type File struct {
 func open(ctx context.Context, f *logdir.File) (*File, error) {
 	r, err := f.Open()
 	if err != nil {
-		return nil, openError(f, err)
+		return nil, f.OpenError(err)
 	}
 	return &File{Size: f.Size, file: r, ctx: ctx, path: f.Path}, nil
 }
@@ -34,7 +34,7 @@ func open(ctx context.Context, f *logdir.File) (*File, error) {
 // Open opens a file with its current size, which a running broker may have changed since discovery.
 func Open(ctx context.Context, f *logdir.File) (*File, error) {
 	if f.Err != nil {
-		return nil, openError(f, f.Err)
+		return nil, f.OpenError(f.Err)
 	}
 	r, err := open(ctx, f)
 	if err != nil {
@@ -43,7 +43,7 @@ func Open(ctx context.Context, f *logdir.File) (*File, error) {
 	info, err := r.file.Stat()
 	if err != nil {
 		r.Close()
-		return nil, openError(f, err)
+		return nil, f.OpenError(err)
 	}
 	r.Size = info.Size()
 	return r, nil
@@ -104,8 +104,4 @@ func (f *File) canStartAt(pos int64) bool {
 	}
 	fr, err := f.FrameAt(pos)
 	return err == nil && fr.Pos == pos && fr.InLog() && fr.Damage == nil
-}
-
-func openError(f *logdir.File, err error) error {
-	return &segment.ReadError{Path: f.Path, Op: "open", Err: err}
 }

@@ -19,14 +19,14 @@ func FetchedFile(partition string) string { return partition + "/fetched.log" }
 
 // FetchedCopy reads those batches as a copy from which pieces can be taken. from is the first offset that was asked for. It
 // returns nil if a read fails.
-func (b *Planner) FetchedCopy(fsys rofs.FS, p *model.Partition, leader int32, from int64) *model.Copy {
+func (b *Planner) FetchedCopy(fsys rofs.FS, p *model.Partition, from int64) *model.Copy {
 	c, err := reader.FetchedCopy(b.Ctx, fsys, FetchedFile(p.Name), p, from, replica.Options{})
 	if !b.Check(err) {
 		return nil
 	}
 	logstart.Judge(p, c)
 	if b.ByDir[c.Dir] == nil {
-		spec := plan.Root{Name: b.UniqueName("leader-" + c.Broker.Name), Path: c.Dir, Broker: &leader, Fetched: true}
+		spec := plan.Root{Name: b.UniqueName("leader-" + c.Broker.Name), Path: c.Dir, Broker: new(c.Broker.ID), Fetched: true}
 		b.ByDir[c.Dir] = b.AddRoot(spec, &logdir.LogDir{FS: fsys})
 	}
 	return c

@@ -13,15 +13,10 @@ import (
 func With(file *logdir.File, use func(rofs.File) error) error {
 	r, err := file.Open()
 	if err != nil {
-		return OpenError(file, err)
+		return file.OpenError(err)
 	}
 	defer r.Close() // the file is read-only, so a failed close loses nothing
 	return WithPath(use(r), file.Path)
-}
-
-// OpenError returns the *segment.ReadError for a file that cannot be opened.
-func OpenError(file *logdir.File, err error) error {
-	return &segment.ReadError{Path: file.Path, Op: "open", Err: err}
 }
 
 // WithPath returns err as a *segment.ReadError that has a path. It returns nil for nil.

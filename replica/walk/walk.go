@@ -108,7 +108,7 @@ func (w *Walker) readSegment(position int64) (goOn bool, err error) {
 	}
 	f, err := s.Log.Open()
 	if err != nil {
-		return false, readfile.OpenError(s.Log, err)
+		return false, s.Log.OpenError(err)
 	}
 	defer f.Close()
 	for _, x := range w.Watchers {
