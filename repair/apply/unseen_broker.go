@@ -75,11 +75,13 @@ func lastWrites(dir string) (list []lastWrite) {
 
 // presentIn returns the time by the clock of a directory's file server. If no file can be created there, it is this machine's.
 func presentIn(dir string) time.Time {
-	f, err := os.CreateTemp(dir, ".kafsck-clock-*.tmp")
+	name := filepath.Join(dir, ".kafsck-clock.tmp")
+	os.Remove(name) // a killed run may have left it
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return time.Now()
 	}
-	defer os.Remove(f.Name())
+	defer os.Remove(name)
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
