@@ -86,7 +86,10 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.Witnesses(c)}
 	strength, why := e.judge()
 	// A follower's new epoch file can look like a deletion, and here no other damage makes one the likelier cause.
-	isCertain := e.hasLed() || e.isShared() || e.isInsideBatch()
+	isOwnDeletion := e.hasLed() || e.isInsideBatch()
+	// If the log has a line, or one bit makes the difference, either file can be the damaged one.
+	mayBeWrongEntry := !c.Log.Partition.LogStartLine().IsLeftOut() || differInOneBit(first.StartOffset, x.Loaded)
+	isCertain := e.isShared() || (isOwnDeletion && !mayBeWrongEntry)
 	switch {
 	case strength == extent.Proved && isCertain:
 		return extent.Claim{Offset: first.StartOffset, Strength: extent.Proved, Why: why}
