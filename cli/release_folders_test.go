@@ -99,8 +99,7 @@ func TestReleasedFolderOfRecoverSuppliesItsNodesAndChecksums(t *testing.T) {
 // The export says itself that its records are unproved, so no step sends them even if it has the name of lost records.
 func TestReleasedExportOfUnprovedRecordsClosesItsFolder(t *testing.T) {
 	for _, name := range []string{"unproved.jsonl", "lost.jsonl"} {
-		t.Run(name, func(t *testing.T) {
-			enterReleasedFiles(t, releaseWithUnproved)
+		withReleasedFiles(t, []release{releaseWithUnproved, currentRelease}, func(t *testing.T) {
 			if err := os.Rename("unproved/unproved.jsonl", "unproved/"+name); err != nil {
 				t.Fatal(err)
 			}

@@ -9,7 +9,7 @@ import (
 )
 
 // releasedLeader patches orders-1 with the leader's batches, and moves users-0 aside, which the leader has refused to send.
-var releasedLeader = releasedRepair(currentRelease.fixture + "-leader/leader")
+var releasedLeader = releasedRepair(releaseWithLeader.fixture + "-leader/leader")
 
 func TestReleasedPlanWithLeadersBatchesOpensWhole(t *testing.T) {
 	for _, state := range []string{"finished", "interrupted"} {

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"kafsck/format/bundle"
 	"kafsck/internal/fixture"
 	"kafsck/records/export"
 	"kafsck/records/receipt"
@@ -43,11 +45,14 @@ var releaseWithUnproved = release{"ffa5eb77", "release-ffa5eb77"}
 // releaseWithMove has pinned only a repair that moves a log aside.
 var releaseWithMove = release{"6fc2474a", "release-6fc2474a"}
 
-// currentRelease has pinned its flags and JSON fields, shards, an export, and a repair with the leader's batches.
-var currentRelease = release{"5bfbaffc", "release-5bfbaffc"}
+// releaseWithLeader has pinned shards, an export, and a repair with the leader's batches.
+var releaseWithLeader = release{"5bfbaffc", "release-5bfbaffc"}
+
+// currentRelease has pinned its flags and JSON fields, shards, an export, files of prestart, and a folder.
+var currentRelease = release{"4bbf9332", "release-4bbf9332"}
 
 // releases have pinned shards and a file of prestart, if they could write those.
-var releases = slices.Concat(completeReleases, []release{releaseWithUnproved})
+var releases = slices.Concat(completeReleases, []release{releaseWithUnproved, currentRelease})
 
 func forEachRelease(t *testing.T, list []release, test func(*testing.T, release)) {
 	for _, r := range list {
@@ -232,25 +237,60 @@ func TestReleasedExportsMatch(t *testing.T) {
 }
 
 func TestReleasedExportWithUncertainEpochsOpensWhole(t *testing.T) {
+	enterReleasedFiles(t, releaseWithLeader)
+	requireWholeExport(t, "uncertain.jsonl", 4, 7, func(p receipt.ExportedPartition) bool {
+		return slices.ContainsFunc(p.Ranges, func(l receipt.Loss) bool { return l.AreEpochsUncertain })
+	})
+}
+
+func TestReleasedExportWithTakenRecordsOpensWhole(t *testing.T) {
 	enterReleasedFiles(t, currentRelease)
-	if records := exportedRecords(t, "uncertain.jsonl"); len(records) != 4 {
-		t.Errorf("%d records, want 4", len(records))
+	requireWholeExport(t, "taken.jsonl", 106, 1, func(p receipt.ExportedPartition) bool { return len(p.Taken) > 0 })
+}
+
+// requireWholeExport checks the number of records, every field of the partitions, and how many of those have a new field.
+func requireWholeExport(t *testing.T, path string, records, withField int, hasField func(receipt.ExportedPartition) bool) {
+	t.Helper()
+	if got := len(exportedRecords(t, path)); got != records {
+		t.Errorf("%d records, want %d", got, records)
 	}
-	type partitionLine struct {
-		Type string `json:"type"`
-		receipt.ExportedPartition
-	}
-	uncertain := 0
-	for _, text := range typedLines[json.RawMessage](t, fileText(t, "uncertain.jsonl"), receipt.ExportedPartitionType) {
-		var line partitionLine
+	got := 0
+	for _, text := range typedLines[json.RawMessage](t, fileText(t, path), receipt.ExportedPartitionType) {
+		var line struct {
+			Type string `json:"type"`
+			receipt.ExportedPartition
+		}
 		write(t, "line.json", string(text))
 		requireNoFieldLost(t, "line.json", &line)
-		if slices.ContainsFunc(line.Ranges, func(l receipt.Loss) bool { return l.AreEpochsUncertain }) {
-			uncertain++
+		if hasField(line.ExportedPartition) {
+			got++
 		}
 	}
-	if uncertain != 7 {
-		t.Errorf("%d partitions have uncertain epochs, want 7", uncertain)
+	if got != withField {
+		t.Errorf("%d partitions have the field, want %d", got, withField)
+	}
+}
+
+func TestReleasedPrestartFilesKeepTheirMarks(t *testing.T) {
+	enterReleasedFiles(t, currentRelease)
+	var setAside, withoutEpochs []string
+	for _, name := range namesBelow(t, "ends") {
+		content := strings.NewReader(fileText(t, filepath.Join("ends", name)))
+		ends := bundle.ReadPrestartIndex(io.NewSectionReader(content, 0, content.Size()))
+		if ends == nil {
+			t.Fatalf("%s has no index", name)
+		}
+		for _, l := range ends.Logs {
+			if l.SetAside && len(l.Segments) > 0 {
+				setAside = append(setAside, l.Partition)
+			}
+			if l.NoEpochsBelow != nil {
+				withoutEpochs = append(withoutEpochs, l.Partition)
+			}
+		}
+	}
+	if !slices.Equal(setAside, []string{"unclean-demo-0"}) || !slices.Equal(withoutEpochs, []string{"offloaded-0"}) {
+		t.Errorf("set aside: %v; without epochs: %v", setAside, withoutEpochs)
 	}
 }
 
@@ -276,7 +316,7 @@ func exportedRecords(t *testing.T, path string) (records []*export.Record) {
 // The first release had neither bundles nor shards.
 var (
 	releasesWithBundles = completeReleases[1:]
-	releasesWithShards  = slices.Concat(releases[1:], []release{currentRelease})
+	releasesWithShards  = slices.Concat(releases[1:], []release{releaseWithLeader})
 )
 
 // lostRanges lists what identifies and grades each loss in JSON output.

@@ -104,7 +104,7 @@ kafsck export --lost prestart --out prestart.jsonl
 
 # A folder with an export of unproved records. Its second bundle lists the transaction that a later marker has ended.
 tar -C "$work" -xf "$here/../fixtures/lost-commit.tar.zst"
-kafsck --stopped --keep unproved ../lost-commit/crashed
+"$binary" --stopped --keep unproved ../lost-commit/crashed || (($? <= 3))
 mkdir unproved/evidence-2
 kafsck collect ../lost-commit/restarted/broker-1 --out unproved/evidence-2/broker-1.kafsck
 kafsck export --lost --grade unproved --out unproved/unproved.jsonl unproved
@@ -112,6 +112,22 @@ kafsck export --lost --grade unproved --out unproved/unproved.jsonl unproved
 # An export with ranges whose leader epochs are uncertain.
 tar -C "$work" -xf "$here/../fixtures/recovery-unclean-election.tar.zst"
 kafsck export --lost ../recovery-unclean-election/option-b --out uncertain.jsonl
+
+# An export that lists which of the leader's records stand for those of the fork.
+tar -C "$work" -xf "$here/../fixtures/payloads.tar.zst"
+kafsck export --stopped --lost ../payloads/running --out taken.jsonl
+
+# Files of prestart with a segment that a truncation has renamed, and with a tiered log that has lost its epochs.
+tar -C "$work" -xf "$here/../fixtures/topic-kinds.tar.zst"
+chmod -R u+w ../topic-kinds
+mkdir ends
+segment=unclean-demo-0/00000000000000000000.log
+cp -a ../unclean-election/stage-b/broker-1/$segment ../unclean-election/stage-c/broker-1/$segment.deleted
+rm ../topic-kinds/broker-1/{offloaded-0/leader-epoch-checkpoint,__remote_log_metadata-0/*.log}
+for dir in ../unclean-election/stage-c/broker-1 ../topic-kinds/broker-1; do
+	"$binary" prestart --repair $dir || (($? <= 3))
+	cp -a $dir/prestart-* ends
+done
 
 # Plans and journals hold absolute paths. The tests put their own directory back in.
 # A folder has a checksum of source.json, so that keeps its path.
