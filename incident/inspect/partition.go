@@ -31,7 +31,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
 		s.SegmentBytes = p.SegmentBytes()
 		s.HasHole = p.HoleOf(c) != nil
-		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(p, o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
+		s.OthersBeginEarlier = slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return isComplete(o) && o.Log.LogStartOffset < c.Log.LogStartOffset })
 		s.Extent = c.Extent()
 		if s.Extent.HasRemotePart() {
 			s.RemoteOffsets = s.Extent.Local - s.Extent.Remote.Offset
@@ -80,7 +80,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 }
 
 // isComplete reports whether a copy's segments reach back to its first leader epoch.
-func isComplete(p *model.Partition, c *model.Copy) bool {
+func isComplete(c *model.Copy) bool {
 	first := c.Extent().Listed
 	return first.IsPossible() && first.Offset >= c.Log.LogStartOffset
 }
