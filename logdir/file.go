@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kafsck/internal/rofs"
+	"kafsck/segment"
 )
 
 // Kind is what a name says a file is.
@@ -72,6 +73,7 @@ type File struct {
 	fsys rofs.FS
 	name string // path inside fsys
 	bad  *badSectors
+	text *string // the content of a short text file of a partition, as the discovery read it
 }
 
 // Owner is the user and the group of a file. It is unknown on Windows, and for trees that are not on disk.
@@ -80,22 +82,14 @@ type Owner struct {
 	Known    bool
 }
 
-// ReadableBy reports whether the permissions let a user read the file, ignoring root's privileges. An unknown user is
-// taken to be the file's owner.
-func (f *File) ReadableBy(o Owner) bool {
-	perm := f.Mode.Perm()
-	switch {
-	case !o.Known || !f.Owner.Known || f.Owner.UID == o.UID:
-		return perm&0o400 != 0
-	case f.Owner.GID == o.GID:
-		return perm&0o040 != 0
-	}
-	return perm&0o004 != 0
-}
-
 // Open opens the file, which must be a regular one, for reading at positions. Reads go on after a bad sector,
 // which reads as zeros: ask [File.Unreadable] afterwards.
 func (f *File) Open() (rofs.File, error) { return f.tree().Open(f.name) }
+
+// OpenError returns the *segment.ReadError for the failure to open the file.
+func (f *File) OpenError(err error) error {
+	return &segment.ReadError{Path: f.Path, Op: "open", Err: err}
+}
 
 func (f *File) tree() rofs.FS {
 	fsys := f.fsys
@@ -110,6 +104,14 @@ func (f *File) tree() rofs.FS {
 
 // ReadAll returns the content if it is at most limit bytes, else rofs.ErrTooLarge.
 func (f *File) ReadAll(limit int64) ([]byte, error) { return rofs.ReadFile(f.tree(), f.name, limit) }
+
+// ReadAsListed is ReadAll, but gives a short text file of a partition as it was when the directory was listed.
+func (f *File) ReadAsListed(limit int64) ([]byte, error) {
+	if f.text != nil {
+		return []byte(*f.text), nil
+	}
+	return f.ReadAll(limit)
+}
 
 // Source returns the tree that the file lies in and its path there.
 func (f *File) Source() (rofs.FS, string) { return f.fsys, f.name }
