@@ -23,6 +23,7 @@ MIB = 1 << 20
 KILLED, REFUSED = 137, 4
 PATIENCE = 240  # seconds
 STARTED = "Kafka Server started"
+CLOCK = ".kafsck-clock.tmp"  # an empty file that a killed repair can leave, and the next one removes
 
 
 def run(*argv: object, codes: tuple[int, ...] = (0,)) -> tuple[int, str, int]:
@@ -38,7 +39,7 @@ def run(*argv: object, codes: tuple[int, ...] = (0,)) -> tuple[int, str, int]:
 
 
 def contents(folder: Path) -> dict[str, bytes | None]:
-    return {str(p.relative_to(folder)): p.read_bytes() if p.is_file() else None for p in sorted(folder.rglob("*"))}
+    return {str(p.relative_to(folder)): p.read_bytes() if p.is_file() else None for p in sorted(folder.rglob("*")) if p.name != CLOCK}
 
 
 def seen_by_kafka(folder: Path) -> dict[str, bytes | None]:
@@ -123,7 +124,7 @@ def interrupted(args: argparse.Namespace, lab: Cluster) -> None:
                 assert not list(node.dir.glob("unfinished-repair.*")), f"the repair stays unfinished after call {call}"
                 node.load("killed")
         run(*apply)
-        assert contents(node.dir) == new, f"finished after call {call}"
+        assert contents(node.dir) == new and not (node.dir / CLOCK).exists(), f"finished after call {call}"
         node.load("killed")
         run(*undo, codes=(0,) if half_changed else (0, REFUSED))
         assert contents(node.dir) == old, f"undone after call {call}"
