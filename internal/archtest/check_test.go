@@ -3,12 +3,9 @@ package archtest
 import (
 	"fmt"
 	"go/ast"
-	"go/constant"
-	"go/token"
 	"go/types"
 	"slices"
 	"strings"
-	"syscall"
 )
 
 // rules is what a tree is held against; see table_test.go for each field.
@@ -149,15 +146,10 @@ func (r *rules) checkWrites(t *tree, p *pkg, f *file) []string {
 			report(spec, "everything of "+path+" (import .)")
 		}
 	}
-	reads := map[*ast.Ident]bool{}
 	ast.Inspect(f.ast, func(n ast.Node) bool {
 		switch n := n.(type) {
-		case *ast.CallExpr:
-			if name := readOnlyOpen(p, n); name != nil {
-				reads[name] = true
-			}
 		case *ast.Ident:
-			if !f.compiled || reads[n] {
+			if !f.compiled {
 				return true
 			}
 			fn, ok := p.info.Uses[n].(*types.Func)
@@ -180,19 +172,6 @@ func (r *rules) checkWrites(t *tree, p *pkg, f *file) []string {
 		return true
 	})
 	return bad
-}
-
-// readOnlyOpen returns the name OpenFile in a call whose flags are a constant that cannot write or create anything.
-func readOnlyOpen(p *pkg, call *ast.CallExpr) *ast.Ident {
-	method, isMethod := call.Fun.(*ast.SelectorExpr)
-	if !isMethod || method.Sel.Name != "OpenFile" || len(call.Args) != 3 || p.info == nil {
-		return nil
-	}
-	flags := p.info.Types[call.Args[1]].Value
-	if flags == nil || !constant.Compare(flags, token.EQL, constant.MakeInt64(syscall.O_RDONLY|syscall.O_NONBLOCK)) {
-		return nil
-	}
-	return method.Sel
 }
 
 func importName(path string, spec *ast.ImportSpec) string {

@@ -2,7 +2,6 @@ package rofs
 
 import (
 	"cmp"
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -49,10 +48,6 @@ type listedFS struct{ *dirFS }
 
 func (l listedFS) Open(name string) (File, error) { return l.open(name, true) }
 
-// withoutWaiting opens a file in the mode that Go needs for its poller. Otherwise Go sets that mode and clears it again, which
-// takes four system calls. The mode has no effect on the reads of a regular file, but the open fails if the file has a lease.
-const withoutWaiting = os.O_RDONLY | syscall.O_NONBLOCK
-
 func (d *dirFS) open(name string, listed bool) (File, error) {
 	if dir, base := handles.parentOf(d.root, name); dir != nil {
 		if f, err := d.openRegular(dir, base, name, listed); err == nil {
@@ -77,10 +72,7 @@ func (d *dirFS) openRegular(root *os.Root, relative, name string, listed bool) (
 			return nil, pathError("open", name, ErrNotRegular)
 		}
 	}
-	f, err := root.OpenFile(relative, withoutWaiting, 0)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
-		f, err = root.Open(relative)
-	}
+	f, err := root.Open(relative)
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
@@ -114,7 +106,7 @@ func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
 func (d *dirFS) openDir(name string) (*os.File, error) {
 	// The appended "/." opens name as a directory, so a named pipe cannot block the open.
 	if dir, base := handles.parentOf(d.root, name); dir != nil {
-		if f, err := dir.OpenFile(filepath.FromSlash(base+"/."), withoutWaiting, 0); err == nil {
+		if f, err := dir.Open(filepath.FromSlash(base + "/.")); err == nil {
 			return f, nil
 		}
 	}
