@@ -3,8 +3,11 @@ package collect
 import (
 	"bytes"
 	"io"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -19,18 +22,23 @@ import (
 
 func TestFilesChangeWhileTheyAreRead(t *testing.T) {
 	first, last := logtest.LogName(0), logtest.LogName(3)
+	truncate := func(dir string) error { return os.Truncate(dir+last, 0) }
+	appendBatch := func(dir string) error {
+		old, _ := os.ReadFile(dir + last)
+		return os.WriteFile(dir+last, append(old, logtest.Batch{BaseOffset: 5, Records: logtest.Values("a")}.Encode()...), 0o644)
+	}
 	for name, c := range map[string]struct {
 		change        func(dir string) error // when the first segment is opened
 		segments, end int
+		isListed      bool // the caller's listing is from before the checkpoints, so an append begins the read anew
 	}{
-		"retention":  {func(dir string) error { return os.Remove(dir + first) }, 1, 5},
-		"truncation": {func(dir string) error { return os.Truncate(dir+last, 0) }, 2, 3},
-		"append": {func(dir string) error {
-			old, _ := os.ReadFile(dir + last)
-			return os.WriteFile(dir+last, append(old, logtest.Batch{BaseOffset: 5, Records: logtest.Values("a")}.Encode()...), 0o644)
-		}, 2, 5},
-		"topic deleted": {os.RemoveAll, 0, 0},
-		"bad sector":    {func(string) error { return syscall.EIO }, -1, 0},
+		"retention":                             {change: func(dir string) error { return os.Remove(dir + first) }, segments: 1, end: 5},
+		"truncation":                            {change: truncate, segments: 2, end: 3},
+		"append":                                {change: appendBatch, segments: 2, end: 5},
+		"append after the caller's listing":     {change: appendBatch, segments: 2, end: 6, isListed: true},
+		"truncation after the caller's listing": {change: truncate, segments: 2, end: 3, isListed: true},
+		"topic deleted":                         {change: os.RemoveAll},
+		"bad sector":                            {change: func(string) error { return syscall.EIO }, segments: -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root := filepath.Join(logtest.Dir(t, "broker 1 ; topic t-0 ; segment 0 ; batch base=0 records=3 ; segment 3 ; batch base=3 records=2"), "broker-1")
@@ -44,7 +52,11 @@ func TestFilesChangeWhileTheyAreRead(t *testing.T) {
 				return nil
 			})
 			var file bytes.Buffer
-			x := plan(t.Context(), found, Options{})
+			var opt Options
+			if p := d.Partitions[0]; c.isListed {
+				opt.listed = map[string]*logdir.Partition{p.HostPath: p}
+			}
+			x := plan(t.Context(), found, opt)
 			x.Writer = bundle.NewWriter(&file, bundle.Header{})
 			x.progress = func(int64) {}
 			index, _ := x.write()
@@ -66,6 +78,30 @@ func TestFilesChangeWhileTheyAreRead(t *testing.T) {
 				t.Errorf("%d segments up to %d, running: %t", segments, end, dir.Running)
 			}
 		})
+	}
+}
+
+func TestKeepingOpensEachFileOnce(t *testing.T) {
+	root := filepath.Join(logtest.Dir(t, "broker 1 ; topic t-0 ; segment 0 ; batch base=0 records=3 ; segment 3 ; batch base=3 records=2 ; epochs 0:0"), "broker-1")
+	found, _ := logdir.Discover([]string{root}, logdir.Options{})
+	defer found.Close()
+	d := found.Brokers[0].Dirs[0]
+	p := d.Partitions[0]
+	opened := map[string]int{}
+	d.FS = rofstest.Fault(d.FS, func(op, name string, _, _ int64) error {
+		if op == "open" && strings.HasPrefix(name, p.Root) {
+			opened[path.Base(name)]++
+		}
+		return nil
+	})
+	x := plan(t.Context(), found, Options{Quick: true, listed: map[string]*logdir.Partition{p.HostPath: p}})
+	x.Writer = bundle.NewWriter(io.Discard, bundle.Header{})
+	x.progress = func(int64) {}
+	if _, err := x.write(); err != nil {
+		t.Fatal(err)
+	}
+	if len(opened) == 0 || slices.Max(slices.Collect(maps.Values(opened))) > 1 || opened["leader-epoch-checkpoint"] > 0 {
+		t.Errorf("opened %v, want each file once, and none that the listing has read", opened)
 	}
 }
 

@@ -1,7 +1,6 @@
 package collect
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -56,12 +55,11 @@ func (s snapshot) cacheReads() (release func()) {
 	}
 }
 
-// firstListing returns the listing that a discovery has made, if no broker is known to use the directory. Otherwise it makes one.
+// firstListing returns the caller's listing, if no broker is known to use the directory. Otherwise it makes one.
 func (x *collection) firstListing(p *logdir.Partition) snapshot {
-	earlier := cmp.Or(x.listed[p.HostPath], p)
-	isInUse := p.LogDir.Live || earlier.LogDir.Live
-	isOrdinary := !p.IsFormerReplica() && p != p.LogDir.Metadata && earlier.HasPlainListing()
-	if isInUse || !isOrdinary || x.SinceMs != 0 {
+	earlier := x.listed[p.HostPath]
+	isUsable := earlier != nil && earlier.HasPlainListing()
+	if !isUsable || earlier.LogDir.Live || p.LogDir.Live {
 		return x.list(p.Listed())
 	}
 	s := x.newSnapshot(p)
