@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"kafsck/incident"
+	"kafsck/incident/scenario"
 	"kafsck/repair"
 	"kafsck/repair/plan"
 )
@@ -43,5 +45,23 @@ func TestADeletionThatIsStillDueCanBeKept(t *testing.T) {
 		if got := editsOfAction(actions, "l*-checkpoint"); got != want {
 			t.Errorf("with %s: got %q, want %q", confirm, got, want)
 		}
+	}
+}
+
+func TestAnExtensionKeepsTheSignOfADeletion(t *testing.T) {
+	t.Parallel()
+	const crash = `
+		create 1,2
+		fence 1 ; change isr=2 elr=1 ; fence 2 ; leader none elr=1,2
+		--stopped
+		replica 1 e0:0..2 ; segment 2 ; records e0:2..6 ; epochs 0:2
+		replica 2 e0:0..2 ; segment 2 ; records e0:2..10 ; epochs 0:2`
+	p, err := repair.Build(t.Context(), scenario.Open(t, crash, incident.Options{}), repair.BuildOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	extensions := slices.DeleteFunc(p.Actions, func(a plan.Action) bool { return a.Kind != plan.Extend })
+	if got := editsOfAction(extensions, "leader-epoch-checkpoint"); got != "write leader-epoch-checkpoint: 0 1 0 2" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -50,12 +50,13 @@ func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
 		return false
 	}
 	a := &edit.Action
+	before := w.lineage
 	w.extended = true
 	w.takesMarkers, w.restored, w.lacking = edit.Markers || len(added) > 0, edit.Restored, r.Gaps
 	w.addNewBatches(edit, added)
 	w.closeSegments(edit)
 	w.addDerivedEdits(&edit.Result)
-	w.lineage = w.withReadableEpochs(edit.Epochs(w.epochs.Cache()))
+	w.lineage = w.withReadableEpochs(edit.Epochs(before))
 	a.Edits = firstEditOfEachFile(slices.Insert(a.Edits, 0, assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)))
 	w.raiseHighWatermark(a, min(x.HighWatermark, x.End))
 	a.Effects = append(a.Effects, w.returnsWith(r.Takes)...)
@@ -140,6 +141,7 @@ func describeExtension(x *plan.Extended, added []plan.NewBatch) string {
 func (w *dirPlanner) repairedByExtension(edit *logedit.Extended, r *tails.Replica) (list []*locatedFinding) {
 	for _, x := range w.findingsByDir[w.dir] {
 		switch {
+		case w.awaitsDecision(x): // the first entry stays
 		case slices.Contains(tailCodes, x.Code) || slices.Contains(epochCodes, x.Code):
 			list = append(list, x)
 		case indexAnomalies[x.Code] != "":
