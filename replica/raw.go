@@ -3,6 +3,7 @@ package replica
 import (
 	"io"
 	"slices"
+	"sync"
 
 	"kafsck/internal/rofs"
 	"kafsck/segment"
@@ -30,9 +31,19 @@ type extent struct {
 	data     []byte
 }
 
+// maxSpareExtent keeps a small log from holding the large buffer of another.
+const maxSpareExtent = 64 << 10
+
+// spareExtents has the buffers of released logs. For thousands of small logs, new ones are a tenth of all allocation.
+var spareExtents = sync.Pool{New: func() any { return new([]byte) }}
+
 // replace evicts the older cached extent, and returns a buffer for the new one.
 func (r *rawReader) replace(seg int, position int64, size int) []byte {
-	r.recent[0], r.recent[1] = r.recent[1], extent{seg, position, slices.Grow(r.recent[0].data[:0], size)[:size]}
+	buffer := r.recent[0].data
+	if buffer == nil {
+		buffer = *spareExtents.Get().(*[]byte)
+	}
+	r.recent[0], r.recent[1] = r.recent[1], extent{seg, position, slices.Grow(buffer[:0], size)[:size]}
 	return r.recent[1].data
 }
 
@@ -101,6 +112,11 @@ func (l *Log) Release() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.raw.close()
+	for _, e := range l.raw.recent {
+		if 0 < cap(e.data) && cap(e.data) <= maxSpareExtent {
+			spareExtents.Put(&e.data)
+		}
+	}
 	l.raw = rawReader{}
 }
 

@@ -147,7 +147,8 @@ func (w *stretchWriter) addAtDetail(b *block.Block, detail bundle.Detail) error 
 	if w.extend(s); s.Detail == bundle.Summary {
 		return nil
 	}
-	row := w.log.batchRow(b)
+	w.batches = append(w.batches, w.log.batchRow(b))
+	row := &w.batches[len(w.batches)-1]
 	row.Position, w.position = b.Position-w.position, b.Position+b.Length
 	hasRaw := s.Detail == bundle.Records && b.Length < bundle.MaxMember-int64(stretchPayload)
 	storesFields := b.Control() || w.Redact != nil
@@ -158,7 +159,7 @@ func (w *stretchWriter) addAtDetail(b *block.Block, detail bundle.Detail) error 
 		row.Flags |= bundle.HasRecords | bundle.RecordsInRaw
 		w.raw.records += int64(max(b.Records, 1))
 	case s.Detail >= bundle.Hashes || b.Control():
-		if err := w.addRecords(b, &row); err != nil {
+		if err := w.addRecords(b, row); err != nil {
 			return err
 		}
 	}
@@ -168,7 +169,6 @@ func (w *stretchWriter) addAtDetail(b *block.Block, detail bundle.Detail) error 
 		}
 		row.Flags |= bundle.HasRaw
 	}
-	w.batches = append(w.batches, row)
 	return w.ctx.Err()
 }
 

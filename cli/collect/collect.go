@@ -74,11 +74,13 @@ type logDir struct {
 	changed atomic.Bool // something wrote to it during the collection
 }
 
-// job is one partition directory to collect.
+// job is one partition directory to collect. Its snapshot was listed after the checkpoints were read, or has no files if
+// earlier is set. A copy of that listing is made only for the read, because thousands of them would fill the memory.
 type job struct {
 	snapshot
-	dir    *logDir
-	ranges []bundle.Range // the offsets to collect, in a supplement
+	earlier *logdir.Partition
+	dir     *logDir
+	ranges  []bundle.Range // the offsets to collect, in a supplement
 	// requests are those made from the directory's first bundle, and truncated has their records that are gone.
 	requests  []Request
 	truncated []replica.Span
@@ -112,7 +114,10 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 	for _, d := range x.dirs {
 		for _, p := range slices.Concat(input.PartitionsOf(d.LogDir), d.FormerReplicas) {
 			if j := x.newJob(d, p, requests[p.Name()]); ctx.Err() == nil && (!x.Supplement || len(j.ranges) > 0) {
-				j.snapshot = x.firstListing(p)
+				j.Partition = p
+				if j.earlier = x.callersListing(p); j.earlier == nil {
+					j.snapshot = x.list(p.Listed())
+				}
 				x.jobs = append(x.jobs, j)
 			}
 		}
@@ -217,9 +222,12 @@ func (x *collection) run(j *job) {
 		return
 	}
 	s := j.snapshot
+	if j.earlier != nil {
+		s = x.listFrom(j.Partition, j.earlier)
+	}
 	hasChanged := false
 	relist := func() snapshot {
-		later := x.list(j.Partition)
+		later := x.list(s.Partition)
 		if hasChanged = stateOf(later.AllFiles()) != stateOf(s.AllFiles()); hasChanged {
 			j.dir.changed.Store(true)
 		}

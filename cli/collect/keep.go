@@ -94,7 +94,7 @@ func Keep(ctx context.Context, a *console.App, c *logdir.Case, isWanted func(hos
 	return write("zookeeper", paths, Options{})
 }
 
-// allowForSecondListing raises Go's soft memory limit, and returns the old one. Keep has a second listing of each broker
+// allowForSecondListing raises Go's soft memory limit, and returns the old one. Keep may list each broker again
 // while c stays in memory, so on a large cluster the garbage collector would otherwise run without pause.
 func allowForSecondListing(c *logdir.Case) (previous int64) {
 	const bytesPerReplica = 9 << 10

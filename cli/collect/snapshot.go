@@ -55,13 +55,18 @@ func (s snapshot) cacheReads() (release func()) {
 	}
 }
 
-// firstListing returns the caller's listing, if no broker is known to use the directory. Otherwise it makes one.
-func (x *collection) firstListing(p *logdir.Partition) snapshot {
+// callersListing returns the caller's listing of a directory, unless that is unusual or a broker uses the directory.
+func (x *collection) callersListing(p *logdir.Partition) *logdir.Partition {
 	earlier := x.listed[p.HostPath]
 	isUsable := earlier != nil && earlier.HasPlainListing()
 	if !isUsable || earlier.LogDir.Live || p.LogDir.Live {
-		return x.list(p.Listed())
+		return nil
 	}
+	return earlier
+}
+
+// listFrom is list with the files of an earlier listing.
+func (x *collection) listFrom(p, earlier *logdir.Partition) snapshot {
 	s := x.newSnapshot(p)
 	s.Partition = p.RelistFrom(earlier, s.tree)
 	s.isOlderThanCheckpoints = true

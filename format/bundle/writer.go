@@ -59,17 +59,27 @@ var deflaters = sync.Pool{New: func() any {
 
 func deflate(data []byte) []byte {
 	var out bytes.Buffer
-	deflater := deflaters.Get().(*flate.Writer)
-	deflater.Reset(&out)
-	deflater.Write(data) // writing to a bytes.Buffer cannot fail
-	deflater.Close()
-	deflaters.Put(deflater)
+	deflateInto(&out, data)
 	return out.Bytes()
 }
 
+func deflateInto(out *bytes.Buffer, data []byte) {
+	deflater := deflaters.Get().(*flate.Writer)
+	deflater.Reset(out)
+	deflater.Write(data) // writing to a bytes.Buffer cannot fail
+	deflater.Close()
+	deflaters.Put(deflater)
+}
+
+var memberBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
 // Add stores a member whose name ends in kind.
 func (w *Writer) Add(kind string, data []byte) Ref {
-	return w.add(kind, packed{zip.Deflate, deflate(data)}, data)
+	out := memberBuffers.Get().(*bytes.Buffer)
+	defer memberBuffers.Put(out)
+	out.Reset()
+	deflateInto(out, data)
+	return w.add(kind, packed{zip.Deflate, out.Bytes()}, data)
 }
 
 // AddBulk is Add for batches and their tables, which make up nearly all of a bundle with records. records counts
