@@ -125,14 +125,8 @@ func (e *lateEntry) judge() (extent.Strength, string) {
 	if e.x.HasRemotePart() && (isCurrent || !e.fitsRemotePart()) {
 		return extent.Refuted, "the file lacks epochs of the remote part"
 	}
-	if other, found := lists.Find(e.others, e.hasLineAbove); found {
-		return extent.Proved, other.Broker.Label() + " has checkpointed the deletion"
-	}
-	if e.c.Log.Partition.LogStartLine().Is(e.StartOffset) {
-		return extent.Proved, "the damaged log-start-offset-checkpoint still has that line"
-	}
-	if e.p.isDeletedOnLeader(e.c, e.StartOffset) {
-		return extent.Proved, "the running leader has that deletion"
+	if why := e.confirmation(); why != "" {
+		return extent.Proved, why
 	}
 	if why := e.refutation(); why != "" {
 		return extent.Refuted, why
@@ -146,6 +140,20 @@ func (e *lateEntry) judge() (extent.Strength, string) {
 		return extent.Possible, "leader-epoch-checkpoint begins there"
 	}
 	return extent.Refuted, "Kafka begins a new file there, and nothing shows a deletion"
+}
+
+// confirmation says which other input has the deletion, or is "".
+func (e *lateEntry) confirmation() string {
+	if other, found := lists.Find(e.others, e.hasLineAbove); found {
+		return other.Broker.Label() + " has checkpointed the deletion"
+	}
+	if e.c.Log.Partition.LogStartLine().Is(e.StartOffset) {
+		return "the damaged log-start-offset-checkpoint still has that line"
+	}
+	if e.p.isDeletedOnLeader(e.c, e.StartOffset) {
+		return "the running leader has that deletion"
+	}
+	return ""
 }
 
 func (e *lateEntry) hasLineAbove(other *model.Copy) bool {

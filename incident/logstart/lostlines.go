@@ -2,6 +2,7 @@ package logstart
 
 import (
 	"slices"
+	"strconv"
 
 	"kafsck/broker/clusterstate"
 	"kafsck/epoch"
@@ -71,25 +72,27 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 	if x.Latest.Offset <= x.Loaded || !hasLocalStart || !isLineCurrent(c, &x) {
 		return extent.Claim{}
 	}
+	first, _ := model.FirstEntry(c)
+	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.Witnesses(c)}
 	if x.Latest.IsPossible() {
-		if x.Latest.IsProved() && c.Log.Partition.LogDir.CleanShutdown { // another replica has that line, whatever has removed it here
-			return x.Latest
+		if !x.Latest.IsProved() || !c.Log.Partition.LogDir.CleanShutdown {
+			return extent.Claim{}
 		}
-		return extent.Claim{}
+		isByEntryAlone := c.Log.LogStartSource == "epoch-file" && e.confirmation() == "" && !e.isShared()
+		if isByEntryAlone && e.mayBeMistyped() {
+			return x.Listed
+		}
+		return x.Latest // whatever has removed the line here
 	}
 	isInOrder := len(epoch.Load(c.Log.Checkpoint)) == len(c.Log.Checkpoint) // Kafka writes no other file
 	if !x.Listed.IsPossible() || !isInOrder || p.keepsSegmentBelow(c, x.Latest.Offset) {
 		return extent.Claim{}
 	}
 	x.IsLineLost = true
-	first, _ := model.FirstEntry(c)
-	e := lateEntry{Entry: first, p: p, c: c, x: &x, others: p.Witnesses(c)}
 	strength, why := e.judge()
 	// A follower's new epoch file can look like a deletion, and here no other damage makes one the likelier cause.
 	isOwnDeletion := e.hasLed() || e.isInsideBatch()
-	// If the log has a line, or one bit makes the difference, either file can be the damaged one.
-	mayBeWrongEntry := !c.Log.Partition.LogStartLine().IsLeftOut() || differInOneBit(first.StartOffset, x.Loaded)
-	isCertain := e.isShared() || (isOwnDeletion && !mayBeWrongEntry)
+	isCertain := e.isShared() || (isOwnDeletion && !e.mayBeMistyped())
 	switch {
 	case strength == extent.Proved && isCertain:
 		return extent.Claim{Offset: first.StartOffset, Strength: extent.Proved, Why: why}
@@ -97,6 +100,20 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 		return extent.Claim{}
 	}
 	return extent.Claim{Offset: first.StartOffset, Strength: extent.Possible, Why: "leader-epoch-checkpoint begins there"}
+}
+
+// mayBeMistyped reports whether one wrong value explains the entry as well as a wrong log-start-offset-checkpoint does.
+func (e *lateEntry) mayBeMistyped() bool {
+	entry := strconv.FormatInt(e.StartOffset, 10)
+	start := strconv.FormatInt(e.x.Loaded, 10)
+	differing := 0
+	for i := range min(len(entry), len(start)) {
+		if entry[i] != start[i] {
+			differing++
+		}
+	}
+	differInOneDigit := len(entry) == len(start) && differing == 1
+	return differInOneDigit || !e.c.Log.Partition.LogStartLine().IsLeftOut()
 }
 
 // keepsSegmentBelow reports whether a copy has a segment that ends by its first entry, although its broker ran long after it had

@@ -25,20 +25,21 @@ func TestWhenALogStartIsLost(t *testing.T) {
 
 func TestWhenAWellFormedFileLacksALogStart(t *testing.T) {
 	const (
-		intact  = "replica 1 e0:0..9 ; hw 9 ; recovery 9 ; clean ; --stopped"
+		intact  = "replica 1 e0:0..19 ; hw 19 ; recovery 19 ; clean ; --stopped"
 		noLine  = " ; file ../log-start-offset-checkpoint hex=300a300a"
-		cut     = intact + " ; epochs 0:5"
+		cut     = intact + " ; epochs 0:14"
 		stopped = "\nstop 1 ; leader none isr=1\n"
 	)
 	scenario.Rules[extent.Strength]{
 		{"Only a deletion cuts a leader's epoch", "create 1" + stopped + cut + noLine, extent.Proved},
-		{"One flipped bit can have raised the entry", "create 1" + stopped + intact + " ; epochs 0:4" + noLine, extent.Possible},
+		{"One wrong digit can have raised the entry", "create 1" + stopped + intact + " ; epochs 0:5" + noLine, extent.Possible},
+		{"That holds inside the first batch too", "create 1" + stopped + "replica 1 ; segment 0 ; batch epoch=0 records=9 ; hw 9 ; recovery 9 ; clean ; --stopped ; epochs 0:5" + noLine, extent.Possible},
 		{"If a line is lower than the entry, either can be wrong", "create 1" + stopped + cut + " ; logstart 2", extent.Possible},
 		{"Without metadata, it may be a follower's new file", cut + noLine, extent.Possible},
 		{"A log that starts at its first segment needs no line", "create 1" + stopped + intact + noLine, extent.Refuted},
-		{"The line is there", "create 1" + stopped + cut + " ; logstart 5", extent.Refuted},
+		{"The line is there", "create 1" + stopped + cut + " ; logstart 14", extent.Refuted},
 		{"Kafka deletes no records of a compacted topic", "create 1 cleanup.policy=compact" + stopped + cut + noLine, extent.Refuted},
-		{"Another replica has no such deletion", "create 1,2" + stopped + cut + noLine + " ; replica 2 e0:0..9 ; clean", extent.Refuted},
+		{"Another replica has no such deletion", "create 1,2" + stopped + cut + noLine + " ; replica 2 e0:0..19 ; clean", extent.Refuted},
 		{"A crash has undone the deletion", "create 1\nfence 1 ; leader none isr=1\nstart 1 ; leader 1 isr=1" + stopped +
 			"replica 1 e0:0..8 e2:8..9 ; hw 9 ; recovery 9 ; clean ; --stopped ; epochs 0:4 2:8" + noLine, extent.Refuted},
 	}.Check(t, incident.Options{}, func(p *model.Partition) extent.Strength {
