@@ -14,10 +14,15 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/cli/console"
 	"kafsck/format/bundle"
+	"kafsck/incident"
+	"kafsck/incident/scenario"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofstest"
 	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/verdict/keep"
 )
 
 func TestFilesChangeWhileTheyAreRead(t *testing.T) {
@@ -102,6 +107,29 @@ func TestKeepingOpensEachFileOnce(t *testing.T) {
 	}
 	if len(opened) == 0 || slices.Max(slices.Collect(maps.Values(opened))) > 1 || opened["leader-epoch-checkpoint"] > 0 {
 		t.Errorf("opened %v, want each file once, and none that the listing has read", opened)
+	}
+}
+
+func TestRecordsThatAreGoneAreNotTakenForKept(t *testing.T) {
+	root := scenario.Dir(t, `
+		create 1,2
+		change isr=1
+		fence 1 ; leader 2 isr=2
+		replica 1 e0:0..10 ; replica 2 e0:0..5 e1:5..15`)
+	c, _ := logdir.Discover([]string{root}, logdir.Options{})
+	defer c.Close()
+	p := scenario.Partition(t, incident.Open(c, incident.Options{Compare: true, Running: []int32{2}}))
+	var gone []replica.Span
+	opt := Options{Ranges: KeepRequests(t.Context(), p, keep.DefaultLimit), Gone: func(_ string, offsets []replica.Span) { gone = append(gone, offsets...) }}
+	if err := os.Truncate(filepath.Join(root, "broker-1/t-0", logtest.LogName(0)), 0); err != nil {
+		t.Fatal(err)
+	}
+	create := func(name string) (io.WriteCloser, error) { return os.Create(filepath.Join(t.TempDir(), name)) }
+	if err := Keep(t.Context(), &console.App{Opener: new(logdir.Opener)}, c, func(string) bool { return true }, opt, create); err != nil {
+		t.Fatal(err)
+	}
+	if want := []replica.Span{{From: 5, To: 10}}; !slices.Equal(gone, want) {
+		t.Errorf("gone: %v, want %v", gone, want)
 	}
 }
 

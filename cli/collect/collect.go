@@ -44,6 +44,8 @@ type Options struct {
 
 	// listed has the partition directories that the caller has listed already, by their paths on this machine.
 	listed map[string]*logdir.Partition
+	// Gone, if it is set, gets the requested records that a log no longer has.
+	Gone func(partition string, offsets []replica.Span) `json:"-"`
 }
 
 // The default budget for detail is bundleDetail bytes for a bundle, of which each log gets between
@@ -112,7 +114,7 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 		requests[r.Partition] = append(requests[r.Partition], r)
 	}
 	for _, d := range x.dirs {
-		for _, p := range slices.Concat(input.PartitionsOf(d.LogDir), d.FormerReplicas) {
+		for _, p := range slices.Concat(input.PartitionsOf(d.LogDir), d.FormerReplicas, x.setAsideIn(d.LogDir)) {
 			if j := x.newJob(d, p, requests[p.Name()]); ctx.Err() == nil && (!x.Supplement || len(j.ranges) > 0) {
 				j.Partition = p
 				if j.earlier = x.callersListing(p); j.earlier == nil {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path"
 	"runtime/debug"
 
 	"kafsck/cli/console"
 	"kafsck/format/bundle"
 	"kafsck/incident/model"
 	"kafsck/internal/budget"
+	"kafsck/internal/lists"
 	"kafsck/logdir"
 	"kafsck/verdict/keep"
 )
@@ -62,7 +64,7 @@ func Keep(ctx context.Context, a *console.App, c *logdir.Case, isWanted func(hos
 			}
 		}
 		outline := Options{Quick: true, QuickProbeBytes: opt.QuickProbeBytes, listed: listed}
-		records := Options{Supplement: true, listed: listed}
+		records := Options{Supplement: true, listed: listed, Gone: opt.Gone}
 		for _, r := range opt.Ranges {
 			if r.holder == b {
 				records.Ranges = append(records.Ranges, r)
@@ -92,6 +94,24 @@ func Keep(ctx context.Context, a *console.App, c *logdir.Case, isWanted func(hos
 		}
 	}
 	return write("zookeeper", paths, Options{})
+}
+
+// setAsideIn returns the directories that the caller has recognised although a person has renamed them, such as orders-0.bak. A
+// bundle is read by Kafka's names, so each gets that of a stray directory.
+func (x *collection) setAsideIn(d *logdir.LogDir) (list []*logdir.Partition) {
+	for _, p := range x.listed {
+		if !p.Renamed || p.LogDir.HostPath != d.HostPath {
+			continue
+		}
+		name := path.Base(p.Root)
+		stray := fmt.Sprintf("%s.%032x-stray", p.Name(), uint64(bundle.Hash([]byte(name))))
+		list = append(list, &logdir.Partition{
+			LogDir: d, Topic: p.Topic, Partition: p.Partition, State: p.State, Self: p.Self,
+			Dir: path.Join(d.Path, stray), Root: path.Join(d.Root, name), HostPath: p.HostPath,
+		})
+	}
+	lists.SortBy(list, func(p *logdir.Partition) string { return p.Dir })
+	return list
 }
 
 // allowForSecondListing raises Go's soft memory limit, and returns the old one. Keep may list each broker again

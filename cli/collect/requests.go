@@ -105,7 +105,7 @@ func (x *collection) newJob(d *logDir, p *logdir.Partition, requests []Request) 
 			continue
 		}
 		j.ranges = append(j.ranges, r.Range)
-		if r.Dir == path.Base(p.Dir) {
+		if r.Dir == path.Base(p.Dir) || r.Dir == path.Base(p.Root) {
 			j.requests = append(j.requests, r)
 		}
 	}

@@ -79,6 +79,11 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 		return fmt.Errorf("writing the bundle: %v%s", err, words.Prefixed("; ", a.Aftermath))
 	}
 	a.Committed(ctx)
+	for _, j := range x.jobs {
+		if opt.Gone != nil && len(j.truncated) > 0 {
+			opt.Gone(j.Name(), j.truncated)
+		}
+	}
 	return x.report(a, c, out, size, index)
 }
 
@@ -174,6 +179,7 @@ func (x *collection) failuresOutsidePartitions(c *logdir.Case) (list []bundle.Fa
 	relisted := map[string]bool{}
 	for _, j := range x.jobs {
 		relisted[j.Dir] = true
+		relisted[path.Join(j.LogDir.Path, path.Base(j.Root))] = true // a directory that was set aside has another name in the bundle
 	}
 	for _, e := range c.Errors {
 		if !x.Supplement && !relisted[e.Path] && !relisted[path.Dir(e.Path)] {

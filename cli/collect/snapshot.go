@@ -33,6 +33,9 @@ func (s snapshot) isMetadata() bool {
 func (x *collection) newSnapshot(p *logdir.Partition) snapshot {
 	s := snapshot{Partition: p, listing: bundle.Listing{Path: p.Dir, ReadFromMs: now()}}
 	s.tree = &gentleFS{FS: p.LogDir.FS, pace: &x.pace, quick: x.Quick, hideCleaned: p.LogDir.Live}
+	if earlier := x.listed[p.HostPath]; earlier != nil {
+		s.tree.FS = earlier.WithRecoveredFiles(s.tree.FS, p.Root)
+	}
 	// --since does not apply to internal topics and the metadata log, because any of their records
 	// may be needed as evidence.
 	if _, internal := internaltopic.TopicOf(p.Topic); !internal && !s.isMetadata() {
