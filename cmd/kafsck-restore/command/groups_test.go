@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -87,4 +88,30 @@ func TestGroupsAreMovedBackOnce(t *testing.T) {
 	m.requirePosition("ahead", 5)
 	m.requirePosition("behind", 5)
 	m.requirePosition("running", fork)
+}
+
+func TestALaterExportOfTheSameForkMovesNoGroupAgain(t *testing.T) {
+	t.Parallel()
+	for laterEpoch, want := range map[string]int64{"1": 5, "2": fork} {
+		m := startMock(t)
+		m.topic("orders")
+		m.write("orders", "new=1", "new=2")
+		m.commit("billing", 4)
+		lost := m.lose("orders", "a=1")
+		readers := func(epoch string) string {
+			return `{"type":"lost-partition","partition":"orders-0","topicId":"` + lost[0].TopicID + `","records":1,"groups":[` +
+				`{"group":"billing","kind":"consumer","topic":"orders","partition":0,"fork":2,"epoch":` + epoch + `,"position":4,"risk":"stranded"}]}`
+		}
+		m.save(lost, readers("1"))
+		m.useFolder(clusterID, nil, nil)
+		m.run(0, "--execute")
+		m.requirePosition("billing", fork)
+
+		m.commit("billing", 5)
+		m.export = filepath.Join(m.dir, "lost-2.jsonl")
+		m.save(lost, readers(laterEpoch))
+		m.useFolder(clusterID, nil, nil)
+		m.run(0, "--execute")
+		m.requirePosition("billing", want)
+	}
 }

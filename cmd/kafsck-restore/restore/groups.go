@@ -192,12 +192,23 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 func (g *Group) addReader(p *Partition, x groupreset.Reader) {
 	g.ReadsRemoved = g.ReadsRemoved || p.Lost.Removed != nil
 	settled := slices.ContainsFunc(p.resetsFor(x.File), func(d groupreset.Done) bool { return d.Settles(x) })
-	g.readers = append(g.readers, groupReader{Reader: x, partition: p, settled: settled})
+	g.readers = append(g.readers, groupReader{Reader: x, partition: p, settled: settled || p.wasMovedForSameFork(x)})
 	for _, d := range p.allResets() {
 		if d.Moved && d.Settles(x) && !slices.Contains(g.Earlier, d) {
 			g.Earlier = append(g.Earlier, d)
 		}
 	}
+}
+
+// wasMovedForSameFork reports whether a run has moved a group for another export of the same truncation. The group has then read
+// or skipped what it should, and a further reset would only repeat records.
+func (p *Partition) wasMovedForSameFork(x groupreset.Reader) bool {
+	return x.Epoch >= 0 && x.Rewind == nil && slices.ContainsFunc(p.Lost.Readers, func(other groupreset.Reader) bool {
+		isSameFork := other.Fork == x.Fork && other.Epoch == x.Epoch
+		return isSameFork && slices.ContainsFunc(p.resetsFor(other.File), func(d groupreset.Done) bool {
+			return d.Moved && d.Settles(x) && d.Settles(other)
+		})
+	})
 }
 
 // place finds the live partitions. A topic that was deleted or created again has other offsets. It is left out, unless
