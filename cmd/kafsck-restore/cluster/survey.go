@@ -96,7 +96,9 @@ func ask[R kmsg.Response](ctx context.Context, broker kmsg.Requestor, request km
 	ctx, cancel := context.WithTimeout(ctx, restorecall.AnswerTime)
 	defer cancel()
 	answer, err := broker.Request(ctx, request)
-	if err != nil && ctx.Err() != nil {
+	deadline, _ := ctx.Deadline()
+	isOver := ctx.Err() != nil || !time.Now().Before(deadline) // the client's own timeout can end at the same moment
+	if err != nil && isOver {
 		return response, fmt.Errorf("no answer within %v", restorecall.AnswerTime)
 	}
 	if err != nil {
