@@ -71,7 +71,7 @@ func (b *ledBroker) serve(questions *json.Decoder) {
 		}
 		w, err := os.OpenFile(fmt.Sprintf("/proc/%d/fd/3", pid), os.O_WRONLY, 0)
 		if err != nil {
-			return
+			continue // a run that begins again has killed this process, and others still ask
 		}
 		b.mu.Lock()
 		isFetch := q.SampleBytes == 0
