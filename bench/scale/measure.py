@@ -45,6 +45,8 @@ def run(binary: str, command: str, data: Path, size: int, cap: int) -> Run:
     with tempfile.TemporaryDirectory(dir=data.parent) as scratch:
         if command.startswith("export"):
             args += ["--out", os.path.join(scratch, "lost.jsonl")]
+        if command == "--keep":
+            args.append(os.path.join(scratch, "folder"))
         return spawn([binary, *args, data.name], text, size, cap)
 
 

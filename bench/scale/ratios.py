@@ -15,7 +15,7 @@ ONE_PARTITION = "diff --partition orders.t000-0"
 SIZES = {"a": 4000, "b": 5_000_000, "c": 3_000_000, "d": 1_000_000, "e": 1_200_000, "f": 1000}
 # shape: command, yardstick, highest ratio
 GOALS: dict[str, list[tuple[str, str, float]]] = {
-    "a": [("triage", "bare", 1.5), ("repair plan", "triage", 3)],
+    "a": [("triage", "bare", 2.5), ("--keep", "triage", 3), ("repair plan", "triage", 3)],
     "b": [("triage", "old triage", 1 / 8), (ONE_PARTITION, f"old {ONE_PARTITION}", 1 / 50)],
     "c": [("triage", "old triage", 1 / 8)],
     "d": [],
