@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/model"
 	"kafsck/incident/topics"
 	"kafsck/replica"
+	"kafsck/replica/transactions"
 )
 
 // Broker 1 went down between its PrepareCommit and the markers, and an unclean election has passed over its log.
@@ -32,6 +33,33 @@ func TestWhenADecisionOfADivergedCoordinatorCounts(t *testing.T) {
 		log.Partitions = []*topics.InternalPartition{{Story: &model.Partition{Changes: c.changes, Copies: []*model.Copy{copyOf(1, 10), copyOf(2, 9)}}}}
 		if counts := len(loggedEvidence(log).of(nil, producer).logged) > 0; counts != c.counts {
 			t.Errorf("%s: the decision counts: %v", name, counts)
+		}
+	}
+}
+
+func TestAProducerEpochThatWasGivenOutAgainProvesNothing(t *testing.T) {
+	const laterMs = beginMs + 100_000
+	commit := func(producerEpoch int16, coordinatorEpoch int32, ms int64) *topics.LoggedTransaction {
+		at := topics.RecordRef{Epoch: coordinatorEpoch, TimeMs: ms + 100}
+		return &topics.LoggedTransaction{
+			ProducerID: producer, FirstEpoch: producerEpoch, ProducerEpoch: producerEpoch + 1, Status: internaltopic.TransactionCompleteCommit,
+			StartMs: ms, UpdateMs: at.TimeMs, First: at, Last: at, Partitions: []internaltopic.TopicPartitions{{Topic: "out", Partitions: []int32{0}}},
+		}
+	}
+	lost := Located{place: place{"out", 0}, Transaction: transactions.Transaction{ProducerID: producer, ProducerEpoch: 9, FirstMs: beginMs, LastMs: beginMs, BeforeMs: -1}}
+	for name, c := range map[string]struct {
+		coordinatorEpoch int32
+		isProved         bool
+	}{
+		"a new coordinator has gone back to earlier epochs": {2, false},
+		"the records only have old timestamps":              {0, true},
+	} {
+		e := new(Evidence)
+		e.AddLogged(commit(7, 0, beginMs-1000))
+		e.AddLogged(commit(8, c.coordinatorEpoch, laterMs))
+		e.AddLogged(commit(9, c.coordinatorEpoch, laterMs+1000))
+		if outcome := e.Outcome(lost); (outcome != nil) != c.isProved {
+			t.Errorf("%s: %+v", name, outcome)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package txns
 
 import (
 	"fmt"
+	"math"
 
 	"kafsck/incident/topics"
 	"kafsck/replica/transactions"
@@ -34,7 +35,11 @@ func (e *Evidence) Outcome(t Located) (found *Outcome) {
 	if logged != nil && isDecided(logged) {
 		found = loggedOutcome(logged)
 	}
+	reusedMs := h.epochsReusedSince(&t)
 	for _, m := range h.markers[t.ProducerEpoch] {
+		if m.MarkerMs >= reusedMs {
+			continue
+		}
 		// The first decision is the one that the producer was told. A coordinator that has lost it makes another.
 		overrules := found == nil || found.Committed != (m.State == transactions.Committed) && m.MarkerMs < found.TimeMs
 		if overrules && h.belongTogether(&t, logged, &m) {
@@ -46,7 +51,7 @@ func (e *Evidence) Outcome(t Located) (found *Outcome) {
 	case t.FromIndex:
 		found = &Outcome{MarkerEpoch: t.ProducerEpoch, TimeMs: t.LastMs, Proof: fmt.Sprintf("its .txnindex has an abort at offset %d", t.Marker)}
 	case logged == nil:
-		if l := h.identifyByOneClock(&t); l != nil {
+		if l := h.identifyByOneClock(&t); l != nil && l.StartMs < reusedMs {
 			found = loggedOutcome(l)
 			found.ByOneClock = true
 		}
@@ -89,8 +94,9 @@ func (h *history) belongTogether(t *Located, logged *topics.LoggedTransaction, m
 // of two brokers, so the timestamps of the records must agree as well.
 func (h *history) identify(t *Located) *topics.LoggedTransaction {
 	var before *topics.LoggedTransaction
+	reusedMs := h.epochsReusedSince(t)
 	for _, l := range h.logged {
-		if !l.Has(t.topic, t.number) {
+		if !l.Has(t.topic, t.number) || l.StartMs >= reusedMs {
 			continue
 		}
 		follows := before == nil && t.BeforeMs < 0 || t.follows(before) && before.StartMs <= t.FirstMs
@@ -102,6 +108,26 @@ func (h *history) identify(t *Located) *topics.LoggedTransaction {
 		before = l
 	}
 	return nil
+}
+
+// epochsReusedSince returns when a new coordinator began a transaction with a lower producer epoch than that of t, after t's
+// records. It had lost its newest states, so whatever has t's epoch from then on is another transaction. The result is the
+// largest int64 if nothing shows that.
+func (h *history) epochsReusedSince(t *Located) int64 {
+	coordinatorEpoch := int32(-1)
+	for _, l := range h.logged {
+		if l.StartMs <= t.LastMs {
+			coordinatorEpoch = max(coordinatorEpoch, l.First.Epoch)
+		}
+	}
+	sinceMs := int64(math.MaxInt64)
+	for _, l := range h.logged {
+		isOfNewCoordinator := 0 <= coordinatorEpoch && coordinatorEpoch < l.First.Epoch
+		if isOfNewCoordinator && l.FirstEpoch < t.ProducerEpoch && t.LastMs+skewMs < l.StartMs {
+			sinceMs = min(sinceMs, l.StartMs)
+		}
+	}
+	return sinceMs
 }
 
 // identifyByOneClock returns the first decision after the producer's previous marker in the partition, provided that
