@@ -102,6 +102,13 @@ const threePartitions = `broker 1 ; topic t-0 ; segment 0 ; batch records=3 ts=1
 	topic t-1 ; segment 0 ; batch records=3 ts=1700000002000 step=3000 key=a
 	topic t-2 ; segment 0 ; batch records=3 ts=1700000003000 step=3000 key=b%d`
 
+func TestJumpKeepsTheOrderOfEqualTimes(t *testing.T) {
+	const batch = "segment 0 ; batch records=3 ts=1700000001000 step=3000"
+	dir := logtest.Dir(t, "broker 1 ; topic t-0 ; "+batch+" ; topic t-1 ; "+batch+" ; topic t-2 ; "+batch)
+	s := opened(t, 80, 24, dir).keys("r", "j").sees("offset 0 of t-1")
+	s.text(":1").keys("enter").sees("offset 1 of t-1").keys("j").sees("offset 1 of t-2").keys("k", "k").sees("offset 1 of t-0")
+}
+
 func TestKeysOfATopic(t *testing.T) {
 	s := opened(t, 80, 24, logtest.Dir(t, threePartitions)).keys("r").sees("Topic t: 3 partitions", "offset 0 of t-0")
 	s.text(":time 22:13:25").keys("enter").sees("offset 1 of t-1").keys("k").sees("offset 1 of t-0")

@@ -125,17 +125,22 @@ func (list sources) openMerged(ctx context.Context, index int, t target) opened 
 	for i, s := range list {
 		m[i].source = s
 	}
-	ofOthers := t
+	// Among equal times, the lower partition comes first.
+	ofLower, ofHigher := t, t
 	if index >= 0 {
 		m[index].seek(ctx, t, len(m))
-		ofOthers = listEnd
+		ofLower, ofHigher = listEnd, listEnd
 		if first := m[index].ends[forwards].beyond; len(first) > 0 && first[0].mergeTime(forwards) < math.MaxInt64 {
-			ofOthers = timeTarget(max(first[0].mergeTime(forwards)+1, 0))
+			ms := first[0].mergeTime(forwards)
+			ofLower, ofHigher = timeTarget(max(ms+1, 0)), timeTarget(max(ms, 0))
 		}
 	}
 	m.each(func(l *lane) {
-		if l.source.index != index {
-			l.seek(ctx, ofOthers, len(m))
+		switch {
+		case l.source.index < index:
+			l.seek(ctx, ofLower, len(m))
+		case l.source.index > index:
+			l.seek(ctx, ofHigher, len(m))
 		}
 	})
 	o := opened{sources: list, page: m.read(ctx, forwards), atStart: t == listStart}
