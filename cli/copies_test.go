@@ -36,13 +36,16 @@ func provedByBatches(t *testing.T, a, b string) (facts []string) {
 	var begun []string
 	for _, row := range runForm(t, "epochs", a, b).of("epochs") {
 		isFirst := row["dir"] == a
-		seen := 0
+		highest := -1.0
 		for _, r := range row["ranges"].([]any) {
 			if r := r.(map[string]any); r["inBatches"] == true {
 				facts = append(facts, fmt.Sprint("range ", isFirst, r["epoch"], r["from"], r["to"]))
-				if seen++; isFirst && seen > 1 {
-					begun = append(begun, fmt.Sprint(r["epoch"], " "))
+				// Kafka writes no entry for an epoch that goes back, as in KIP-279.
+				epoch := r["epoch"].(float64)
+				if isFirst && 0 <= highest && highest < epoch {
+					begun = append(begun, fmt.Sprint(epoch, " "))
 				}
+				highest = max(highest, epoch)
 			}
 		}
 	}

@@ -85,8 +85,11 @@ func checkSaved(t *testing.T, c *cluster, b *broker, saved []exported) {
 		}
 		at := slices.IndexFunc(saved, func(e exported) bool { return e.is(&r) && e.TransactionState != "aborted" })
 		isReplaced := leader.cleaned > 0 && slices.ContainsFunc(offered, func(o record) bool { return o.key == r.key && o.offset > r.offset })
+		// The marker of a later transaction commits a record on this broker, but its producer has aborted the retry.
+		isAbortedRetry := func(o record) bool { return o.hasOwnMarker && o.outcome == "aborted" && o.isRetryOf(&r) }
+		isAborted := !r.hasOwnMarker && slices.ContainsFunc(offered, isAbortedRetry)
 		switch {
-		case r.outcome != "committed" || isReplaced:
+		case r.outcome != "committed" || isReplaced || isAborted:
 		case at < 0:
 			unsaved = append(unsaved, r)
 		case saved[at].Mark == "duplicate":
