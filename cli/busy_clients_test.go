@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -40,7 +41,13 @@ func TestBusyClusterAgainstItsClientsQuick(t *testing.T) {
 		wantCode, full, _ := kafsck("loss", "--json", stage)
 		code, quick, _ := kafsck("loss", "--json", "--quick", stage)
 		types := []string{"loss", "undetermined", "crash"}
-		if diff := cmp.Diff(ofType(t, full, types...), ofType(t, quick, types...)); code != wantCode || diff != "" {
+		got := ofType(t, quick, types...)
+		// rules.md says that a quick run misses a batch that another replica has replaced by one of the same epoch and size.
+		want := slices.DeleteFunc(ofType(t, full, types...), func(l map[string]any) bool {
+			isInsideEpoch := l["basis"] == "copy" && l["cause"] == "unknown" && l["committed"] == "unknown"
+			return isInsideEpoch && !slices.ContainsFunc(got, func(g map[string]any) bool { return cmp.Equal(g, l) })
+		})
+		if diff := cmp.Diff(want, got); code != wantCode || diff != "" {
 			t.Errorf("%s: exit code %d, want %d\n%.3000s", stage, code, wantCode, diff)
 		}
 		skipped += skippedBytes(t, quick)
