@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"kafsck/internal/fixture"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,7 +15,7 @@ import (
 // unclean election that lost 30 records. Later bundles are in before-restore and after-restore.
 func forEachReleasedFolder(t *testing.T, state string, test func(t *testing.T, folder string)) {
 	forEachRelease(t, completeReleases[4:], func(t *testing.T, r release) {
-		t.Chdir(unpackReleased(t, r.fixture+"-folders"))
+		t.Chdir(fixture.UnpackReleased(t, r.fixture+"-folders"))
 		for _, folder := range []string{"from-copies-" + state, "from-bundles-" + state} {
 			t.Run(folder, func(t *testing.T) { test(t, folder) })
 		}

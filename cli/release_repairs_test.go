@@ -39,7 +39,7 @@ func forEachReleasedRepair(t *testing.T, inPlace bool, test func(*testing.T, rel
 
 func (r releasedRepair) enter(t *testing.T, state string) {
 	t.Helper()
-	t.Chdir(unpackReleased(t, string(r)+"/"+state))
+	t.Chdir(fixture.UnpackReleased(t, string(r)+"/"+state))
 }
 
 // requireFiles compares a directory with the one of that name in a recorded state. Only what a broker
@@ -168,7 +168,7 @@ func forEachReleasedPatch(t *testing.T, test func(t *testing.T, r releasedRepair
 		for _, kind := range []string{"repair", "extend"} {
 			t.Run(kind, func(t *testing.T) {
 				r := releasedRepair(release.fixture + "-repairs/" + kind)
-				patch := glob(t, unpackReleased(t, string(r)+"/patches/patches"), "*.patch")[0]
+				patch := glob(t, fixture.UnpackReleased(t, string(r)+"/patches/patches"), "*.patch")[0]
 				test(t, r, "repair apply "+patch+" disk/"+strings.TrimSuffix(filepath.Base(patch), ".patch"))
 			})
 		}

@@ -132,22 +132,7 @@ func requireCompatible(t *testing.T, path string, old, now *fieldSchema) {
 // enterReleasedFiles changes to a fresh copy of the files that the release wrote.
 func enterReleasedFiles(t *testing.T, r release) {
 	t.Helper()
-	t.Chdir(unpackReleased(t, r.fixture))
-}
-
-// unpackReleased unpacks files that a release wrote, and puts their new directory into their absolute paths.
-func unpackReleased(t *testing.T, name string) string {
-	t.Helper()
-	dir, err := filepath.EvalSymlinks(fixture.Unpack(t, name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range namesBelow(t, dir) {
-		if path := filepath.Join(dir, name); filepath.Ext(name) == ".json" {
-			write(t, path, strings.ReplaceAll(fileText(t, path), "@ROOT@", dir))
-		}
-	}
-	return dir
+	t.Chdir(fixture.UnpackReleased(t, r.fixture))
 }
 
 func requireSameFiles(t *testing.T, want, got string) {
@@ -382,7 +367,7 @@ func TestReleasedPrestartFileGivesItsRecords(t *testing.T) {
 
 func TestReleasedReceiptClosesItsIncident(t *testing.T) {
 	forEachRelease(t, completeReleases[2:], func(t *testing.T, r release) {
-		t.Chdir(unpackReleased(t, r.fixture+"-receipt"))
+		t.Chdir(fixture.UnpackReleased(t, r.fixture+"-receipt"))
 		requireExit(t, 1, "copies")
 		requireExit(t, 0, "--known lost.jsonl.receipt copies")
 	})

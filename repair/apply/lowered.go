@@ -32,7 +32,7 @@ func (known *Backups) LoweredWatermarks(logDir string) (ends []*bundle.LogEnd, f
 func (b finishedBackup) loweredWatermarks(logDir string) (ends []*bundle.LogEnd, err error) {
 	j, err := b.journal()
 	if err != nil || j.Partition || b.logDir() != logDir {
-		return nil, nil // MovedLogs reports that error
+		return nil, err
 	}
 	var done plan.Done
 	record, err := os.ReadFile(b.file(reportName))

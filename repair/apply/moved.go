@@ -29,7 +29,7 @@ func (known *Backups) MovedLogs(logDir string) (logs []logdir.MovedLog, failures
 func (b finishedBackup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
 	j, err := b.journal()
 	if err != nil || len(j.Removed) == 0 || j.Partition || b.logDir() != logDir {
-		return nil, err
+		return nil, nil // LoweredWatermarks reports that error, also to a caller that takes no moved logs
 	}
 	var done struct {
 		Plan struct{ Actions []plan.Action }

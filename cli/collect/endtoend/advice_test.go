@@ -74,3 +74,10 @@ func TestInterruptedBundleIsNamedAsSuch(t *testing.T) {
 	write(t, bundles+"/broker-3.kafsck.partial", whole[:len(whole)/2])
 	kafsck(t, bundles).want(t, 2, "broker-3.kafsck.partial", "resumes it")
 }
+
+func TestBundleNamesABackupThatWasNotRead(t *testing.T) {
+	disk := fixture.Unpack(t, "release-2b8ba7c6/disk") // the paths in its journal are placeholders
+	out := filepath.Join(t.TempDir(), "1.kafsck")
+	kafsck(t, "collect", filepath.Join(disk, "broker-1"), "--out", out).want(t, 2, "this backup may show a loss, and was not read")
+	kafsck(t, out).want(t, 2, "NOT READ", "this backup may show a loss")
+}

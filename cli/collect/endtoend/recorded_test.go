@@ -29,7 +29,7 @@ func eachStageOf(t *testing.T, names []string, test func(t *testing.T, stage str
 	}
 	for _, name := range sweep.Cases(names, fixture.All(t), 2) {
 		t.Run(name, func(t *testing.T) {
-			root := fixture.Unpack(t, name)
+			root := fixture.UnpackReleased(t, name)
 			fs.WalkDir(os.DirFS(root), ".", func(path string, e fs.DirEntry, err error) error {
 				if filepath.Base(path) == "lost+found" { // the bytes that a salvage has dropped are in no log directory
 					return fs.SkipDir
@@ -70,7 +70,8 @@ func TestBundlesGiveTheAnswersOfDirectories(t *testing.T) {
 // comparable leaves out the lines that name the inputs, and the wording of findings, which may quote masked bytes. Of a
 // failing start it keeps the broker: how the start fails depends on the contents of the logs, which a bundle lacks.
 func comparable(r result) (out []line) {
-	for text := range strings.Lines(strings.ReplaceAll(r.out, ".kafsck", "")) {
+	all := backupPath.ReplaceAllString(r.out, `"source":"$1"`)
+	for text := range strings.Lines(strings.ReplaceAll(all, ".kafsck", "")) {
 		switch kind := strings.Split(text, `"`)[3]; kind {
 		case "note", "error", "step", "summary":
 		case "verdict":
@@ -91,6 +92,7 @@ func comparable(r result) (out []line) {
 
 var (
 	missedKeys = regexp.MustCompile(`"keys":\[("([^"\\]|\\.)*",?)*\],"gap"`)
+	backupPath = regexp.MustCompile(`"source":"[^"]*/([^"/]*\.kafsck-[0-9a-f]{16})"`)
 	firstTime  = regexp.MustCompile(`"firstTimestamp":"[^"]*","firstTimestampMs":(\d+)`)
 )
 
