@@ -82,6 +82,12 @@ type Owner struct {
 	Known    bool
 }
 
+// OwnerOf extracts a file's owner from the information that the operating system returned.
+func OwnerOf(info fs.FileInfo) (o Owner) {
+	o.UID, o.GID, o.Known = rofs.OwnerOf(info)
+	return o
+}
+
 // Open opens the file, which must be a regular one, for reading at positions. Reads go on after a bad sector,
 // which reads as zeros: ask [File.Unreadable] afterwards.
 func (f *File) Open() (rofs.File, error) { return f.tree().Open(f.name) }

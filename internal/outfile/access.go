@@ -2,6 +2,7 @@ package outfile
 
 import (
 	"io/fs"
+	"kafsck/internal/rofs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -47,6 +48,16 @@ func incidentOwner(path string) (uid, gid int, ok bool) {
 		}
 	}
 	return 0, 0, false
+}
+
+// ownerOf returns root for a file that cannot be examined.
+func ownerOf(path string) (uid, gid int) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0, 0
+	}
+	user, group, _ := rofs.OwnerOf(info)
+	return int(user), int(group)
 }
 
 // MakeDirPrivate gives a directory that this program has created the mode and owner of an output.

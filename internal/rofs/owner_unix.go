@@ -1,6 +1,6 @@
 //go:build unix
 
-package logdir
+package rofs
 
 import (
 	"io/fs"
@@ -8,9 +8,9 @@ import (
 )
 
 // OwnerOf extracts a file's owner from the information that the operating system returned.
-func OwnerOf(info fs.FileInfo) Owner {
+func OwnerOf(info fs.FileInfo) (uid, gid uint32, isKnown bool) {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
-		return Owner{UID: st.Uid, GID: st.Gid, Known: true}
+		return st.Uid, st.Gid, true
 	}
-	return Owner{}
+	return 0, 0, false
 }
