@@ -128,12 +128,10 @@ func keptLines(r *prestart.Result, o prestart.Options, dirs []string) []string {
 	return steps.Wrap(words.If(r.IsComplete(), "KEPT  ", "KEPT IN PART  "), strings.Join(said, "; "))
 }
 
-// askAgain adds the checks that directly precede a move. They share one new answer. The result is set once that has
-// forbidden the move.
-func askAgain(ctx context.Context, s *session, guide *runbook.InPlace, opt *apply.Options) (hasChanged *bool) {
-	hasChanged = new(bool)
+// askAgain adds the checks that directly precede a move. They share one new answer.
+func askAgain(ctx context.Context, s *session, guide *runbook.InPlace, opt *apply.Options) {
 	if guide.Case.Asked.Survey == nil {
-		return hasChanged
+		return
 	}
 	opt.Cluster = sync.OnceValues(func() (*restorecall.Survey, error) {
 		newer, err := s.survey(ctx)
@@ -144,13 +142,11 @@ func askAgain(ctx context.Context, s *session, guide *runbook.InPlace, opt *appl
 	})
 	opt.MayRefetch = func(partitions []string) error {
 		newer, err := opt.Cluster()
-		if err == nil {
-			err = guide.WhyNotMove(newer, partitions)
+		if err != nil {
+			return err
 		}
-		*hasChanged = err != nil
-		return err
+		return guide.WhyNotMove(newer, partitions)
 	}
-	return hasChanged
 }
 
 // askBeforeFinishing returns those checks for an interrupted run, whose directory cannot be judged.

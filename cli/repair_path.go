@@ -336,7 +336,7 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 			return err
 		}
 		opt := apply.Options{InPlace: true, LeaveTails: x.plan.epochsFirst || t.LeavesTails(), Command: x.command("--yes"), Aside: x.aside}
-		hasChanged := askAgain(ctx, work.s, guide, &opt)
+		askAgain(ctx, work.s, guide, &opt)
 		if x.plan.leaders != nil {
 			opt.Fetched = x.plan.leaders.Files
 		}
@@ -347,8 +347,8 @@ func (x *pathRepair) carryOut(ctx context.Context, work *planning, t *repairs.Re
 		if failed, isFailed := errors.AsType[*apply.Failed](err); isFailed {
 			return &exit.Failure{Bits: exit.Findings, Err: fmt.Errorf("%w. Nothing was changed", err), Steps: runbook.AfterFailedRepair(p, failureOf(failed), x.command())}
 		}
-		if f, isFailure := errors.AsType[*exit.Failure](err); isFailure && *hasChanged {
-			f.Steps = runbook.AfterClusterChange(x.repeat())
+		if refusal, isRefused := errors.AsType[*apply.Refused](err); isRefused && refusal.IsByCluster {
+			return &exit.Failure{Bits: exit.Refused, Err: refusal, Steps: runbook.AfterClusterChange(x.repeat())}
 		}
 		if err != nil {
 			return err

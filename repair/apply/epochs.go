@@ -19,11 +19,15 @@ import (
 )
 
 // Refused is the error for an operation that was refused for safety. Nothing was written.
-type Refused struct{ Reason string }
+type Refused struct {
+	Reason string
+	// IsByCluster is set if Options.MayRefetch has refused.
+	IsByCluster bool
+}
 
 func (r *Refused) Error() string { return r.Reason }
 
-func refused(format string, args ...any) error { return &Refused{fmt.Sprintf(format, args...)} }
+func refused(format string, args ...any) error { return &Refused{Reason: fmt.Sprintf(format, args...)} }
 
 // File is one leader-epoch-checkpoint to write.
 type File struct {

@@ -58,7 +58,7 @@ func (x *run) mayRefetch(list []*journal) error {
 		return refused("this repair moves a log aside, which needs an answer of the cluster. Give --bootstrap-server, or revert it with kafsck repair undo; nothing was moved")
 	}
 	if err := x.opt.MayRefetch(partitions); err != nil {
-		return refused("%v; nothing was moved or repaired", err)
+		return &Refused{Reason: err.Error() + "; nothing was moved or repaired", IsByCluster: true}
 	}
 	return x.verifyElections(list, partitions)
 }

@@ -147,7 +147,7 @@ func TestInterruptedRefetchAsksBeforeItsFirstMove(t *testing.T) {
 	if _, err := u.Finish(t.Context()); err == nil || !strings.Contains(err.Error(), "--bootstrap-server") {
 		t.Fatal(err)
 	}
-	_, err := u.FinishAsking(t.Context(), func([]string) error { return nil })
+	_, err := u.FinishWith(t.Context(), Options{MayRefetch: func([]string) error { return nil }})
 	must(t, err)
 	c.hasMoved(t, "after the second run", root, filepath.Join(root+beforeID+p.ID, oldFolder))
 }

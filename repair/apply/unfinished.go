@@ -67,14 +67,10 @@ func (known *Backups) unfinishedIn(logDir string) *Unfinished {
 }
 
 // Finish completes an interrupted repair from its journals, for a run whose plan was never saved.
-func (u Unfinished) Finish(ctx context.Context) (*Done, error) { return u.FinishAsking(ctx, nil) }
+func (u Unfinished) Finish(ctx context.Context) (*Done, error) { return u.FinishWith(ctx, Options{}) }
 
-// FinishAsking is Finish with Options.MayRefetch, which a refetch needs unless its move has begun.
-func (u Unfinished) FinishAsking(ctx context.Context, mayRefetch func(partitions []string) error) (*Done, error) {
-	return u.FinishWith(ctx, Options{MayRefetch: mayRefetch})
-}
-
-// FinishWith is Finish with the options MayRefetch and Cluster. It ignores the others.
+// FinishWith is Finish with the options MayRefetch and Cluster. It ignores the others. A refetch needs MayRefetch unless
+// its move has begun.
 func (u Unfinished) FinishWith(ctx context.Context, opt Options) (*Done, error) {
 	backups := backupsAround(filepath.Clean(u.LogDir.HostPath))
 	at := slices.IndexFunc(backups, func(b backup) bool { return b.plan() == u.Plan })
