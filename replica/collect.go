@@ -174,14 +174,9 @@ func (c *Collector) wanted(l *Log) (d detailSpans) {
 		}
 	}
 	for level := range d {
-		d[level] = merged(d[level])
+		d[level] = spans.Merge(d[level])
 	}
 	return d
-}
-
-func merged(list []Span) []Span {
-	slices.SortFunc(list, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
-	return spans.Merge(list)
 }
 
 // offsetBefore returns an offset that is at least the given number of bytes before the end of the log.

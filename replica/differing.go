@@ -66,7 +66,7 @@ func (l *Log) compare(o *Log) *comparison {
 		}
 		// A range that was not read has no checksum, and would seem equal to the nothing after the shorter log.
 		if end := max(l.LogEndOffset, o.LogEndOffset); shared.To < end {
-			c.differing = merged(append(c.differing, Span{shared.To, end}))
+			c.differing = spans.Merge(append(c.differing, Span{shared.To, end}))
 		}
 		c.differing = spans.Clip(c.differing, shared.From, math.MaxInt64)
 		if l.Ascending && o.Ascending {
@@ -83,7 +83,7 @@ func (l *Log) compare(o *Log) *comparison {
 			}
 		}
 	}
-	c.uncompared = spans.Clip(merged(c.uncompared), shared.From, shared.To)
+	c.uncompared = spans.Clip(spans.Merge(c.uncompared), shared.From, shared.To)
 	var differing []Span
 	for _, s := range c.differing {
 		differing = append(differing, spans.Gaps(c.uncompared, s.From, s.To)...)

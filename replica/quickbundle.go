@@ -144,7 +144,7 @@ func (c *comparison) leaveOutUnread(a, b *Log, shared Span) {
 			unread = append(unread, Span{s.From, s.To})
 		}
 	}
-	if unread = merged(unread); len(unread) == 0 {
+	if unread = spans.Merge(unread); len(unread) == 0 {
 		return
 	}
 	assumedEqual := slices.Clone(unread)
@@ -153,7 +153,7 @@ func (c *comparison) leaveOutUnread(a, b *Log, shared Span) {
 			assumedEqual = append(assumedEqual, s)
 		}
 	}
-	assumedEqual = spans.Clip(merged(assumedEqual), shared.From, shared.To)
+	assumedEqual = spans.Clip(spans.Merge(assumedEqual), shared.From, shared.To)
 	otherEpochs := spans.Clip(a.OtherEpochs(b), shared.From, shared.To)
 	suspect := slices.Clone(otherEpochs)
 	for _, x := range slices.Concat(a.Anomalies.Kept, b.Anomalies.Kept) {
@@ -166,6 +166,6 @@ func (c *comparison) leaveOutUnread(a, b *Log, shared Span) {
 		}
 	}
 	assumedEqual = spans.Without(assumedEqual, suspect)
-	c.differing = spans.Without(merged(slices.Concat(c.differing, spans.Intersect(otherEpochs, unread))), assumedEqual)
-	c.uncompared = spans.Without(merged(c.uncompared), assumedEqual)
+	c.differing = spans.Without(spans.Merge(slices.Concat(c.differing, spans.Intersect(otherEpochs, unread))), assumedEqual)
+	c.uncompared = spans.Without(spans.Merge(c.uncompared), assumedEqual)
 }

@@ -209,7 +209,7 @@ func (l *Log) gapsOf(p *page) (gaps []Span, isMixed bool) {
 			have = append(have, Span{b.Base, b.Next()})
 		}
 	}
-	return spans.Gaps(merged(have), p.From, p.To), isMixed
+	return spans.Gaps(spans.Merge(have), p.From, p.To), isMixed
 }
 
 // listedCRCs returns the checksums of the intact batches in a range whose headers the bundle has, by their base offsets.
@@ -243,7 +243,7 @@ func (l *Log) batchesIn(list []Span) (found []Span) {
 			}
 		}
 	}
-	return merged(found)
+	return spans.Merge(found)
 }
 
 // restoreFingerprint rebuilds the fingerprint if the bundle has every batch header. Otherwise it sets a
@@ -312,7 +312,7 @@ func (l *Log) Lacks(from, to int64, level bundle.Detail) *bundle.Missing {
 			have = append(have, spans.Gaps(p.holes, p.From, p.To)...)
 		}
 	}
-	have = merged(have)
+	have = spans.Merge(have)
 	tried := spans.Merge(c.supplemented[level])
 	triedBefore := true
 	hull := Span{math.MaxInt64, math.MinInt64}

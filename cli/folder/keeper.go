@@ -8,7 +8,6 @@ import (
 	"kafsck/cli/console"
 	"kafsck/cli/statement"
 	"kafsck/incident/model"
-	"kafsck/internal/lists"
 	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -70,13 +69,9 @@ func (k *Keeper) Write(ctx context.Context, c *logdir.Case, quickProbeBytes int6
 		return nil
 	}
 	isOutside := func(hostPath string) bool { return hostPath != "" && !console.Within(hostPath, k.run.Path) }
-	topicIDs := map[string][]string{}
-	for _, x := range k.ranges {
-		topicIDs[x.Partition] = lists.AppendNew(topicIDs[x.Partition], x.TopicID)
-	}
 	unlist := func(partition string, gone []replica.Span) { // a log has changed since it was judged
-		for _, id := range topicIDs[partition] {
-			records.Of(partition, id).Remove(gone...)
+		for _, held := range records[partition] {
+			held.Remove(gone...)
 		}
 	}
 	err := round.Keep(records, func(create func(string) (io.WriteCloser, error)) error {

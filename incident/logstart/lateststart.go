@@ -267,18 +267,24 @@ func (e *lateEntry) isInsideBatch() bool {
 // mayBeDamaged reports whether other inputs contradict the entry, or one flipped bit turns the log's first offset into it.
 func (e *lateEntry) mayBeDamaged() bool {
 	isServed := e.isContradicted() || e.p.isServedByLeader(e.c, e.StartOffset, e.Epoch)
-	return isServed || e.p.wasAlwaysOnlyCompacted() || differInOneBit(e.StartOffset, e.x.Loaded)
+	return isServed || e.p.wasAlwaysOnlyCompacted() || bits.OnesCount8(e.wrongDigit()) == 1
 }
 
-// differInOneBit compares two offsets as a checkpoint has them.
-func differInOneBit(a, b int64) bool {
-	x := strconv.FormatInt(a, 10)
-	y := strconv.FormatInt(b, 10)
-	flipped := 0
-	for i := range min(len(x), len(y)) {
-		flipped += bits.OnesCount8(x[i] ^ y[i])
+// wrongDigit compares the entry with the log's first offset, as a checkpoint has them. If they differ in just one digit, it
+// returns the bits in which they do, and otherwise 0.
+func (e *lateEntry) wrongDigit() (flipped byte) {
+	entry := strconv.FormatInt(e.StartOffset, 10)
+	start := strconv.FormatInt(e.x.Loaded, 10)
+	if len(entry) != len(start) {
+		return 0
 	}
-	return len(x) == len(y) && flipped == 1
+	for i := range len(entry) {
+		if flipped != 0 && entry[i] != start[i] {
+			return 0
+		}
+		flipped |= entry[i] ^ start[i]
+	}
+	return flipped
 }
 
 // mayBePending reports whether the entry may be a deletion that the next checkpoint would have shown.

@@ -2,7 +2,6 @@ package logstart
 
 import (
 	"slices"
-	"strconv"
 
 	"kafsck/broker/clusterstate"
 	"kafsck/epoch"
@@ -104,16 +103,7 @@ func (p partition) unlistedDeletion(c *model.Copy, x extent.Extent) extent.Claim
 
 // mayBeMistyped reports whether one wrong value explains the entry as well as a wrong log-start-offset-checkpoint does.
 func (e *lateEntry) mayBeMistyped() bool {
-	entry := strconv.FormatInt(e.StartOffset, 10)
-	start := strconv.FormatInt(e.x.Loaded, 10)
-	differing := 0
-	for i := range min(len(entry), len(start)) {
-		if entry[i] != start[i] {
-			differing++
-		}
-	}
-	differInOneDigit := len(entry) == len(start) && differing == 1
-	return differInOneDigit || !e.c.Log.Partition.LogStartLine().IsLeftOut()
+	return e.wrongDigit() != 0 || !e.c.Log.Partition.LogStartLine().IsLeftOut()
 }
 
 // keepsSegmentBelow reports whether a copy has a segment that ends by its first entry, although its broker ran long after it had

@@ -66,22 +66,23 @@ func (c *cursor) open(file *logdir.File, shape func(io.ReaderAt, int64) (segment
 	}
 	return readfile.With(file, func(f rofs.File) error {
 		var err error
+		var content io.ReaderAt = f
 		if c.log.Quick && file.Size > firstQuickChunk*c.width || c.log.TrustPreallocation && file.Size > largeIndex {
 			c.chunkSize = firstQuickChunk
 			c.shape, err = searchShape(f, file.Size, c.width)
 		} else {
-			f = inMemory(f, file.Size)
-			c.shape, err = shape(f, file.Size)
+			content = inMemory(f, file.Size)
+			c.shape, err = shape(content, file.Size)
 		}
 		if err != nil {
 			return err
 		}
-		return c.fill(f)
+		return c.fill(content)
 	})
 }
 
 // inMemory loads a small file with one read, because both its start and its end are needed.
-func inMemory(f rofs.File, size int64) rofs.File {
+func inMemory(f io.ReaderAt, size int64) io.ReaderAt {
 	if size <= 0 || size > 16<<10 {
 		return f
 	}
@@ -89,16 +90,7 @@ func inMemory(f rofs.File, size int64) rofs.File {
 	if n, _ := f.ReadAt(data, 0); n < len(data) {
 		return f // a later read will report the error with its exact position
 	}
-	return &memoryFile{f, *bytes.NewReader(data)}
-}
-
-type memoryFile struct {
-	rofs.File
-	content bytes.Reader
-}
-
-func (m *memoryFile) ReadAt(p []byte, position int64) (int, error) {
-	return m.content.ReadAt(p, position)
+	return bytes.NewReader(data)
 }
 
 // stop discards the remaining entries.
@@ -113,14 +105,14 @@ func (c *cursor) peek() (*entry, error) {
 		if c.read == c.shape.Entries {
 			return nil, nil
 		}
-		if err := readfile.With(c.file, c.fill); err != nil {
+		if err := readfile.With(c.file, func(f rofs.File) error { return c.fill(f) }); err != nil {
 			return nil, err
 		}
 	}
 	return &c.chunk[c.next], nil
 }
 
-func (c *cursor) fill(f rofs.File) error {
+func (c *cursor) fill(f io.ReaderAt) error {
 	c.chunk, c.next = c.chunk[:0], 0
 	n := min(c.shape.Entries-c.read, c.chunkSize)
 	c.chunkSize = min(2*c.chunkSize, chunkEntries)
