@@ -60,8 +60,8 @@ var recordedIncidents = []struct {
 //   - No offset is counted more often than records are gone from it. So nothing is counted twice, and no
 //     lower bound exceeds the truth.
 //   - Adding a disk or a side input takes no loss away, unless the added disk has that very record or shows
-//     that a producer sent it again. What a damaged leader lacks may become undetermined, because an in-sync
-//     replica that was not given may have it.
+//     that a producer sent it again. In a compacted log, a later lost value of its key may take its place. What a
+//     damaged leader lacks may become undetermined, because an in-sync replica that was not given may have it.
 //
 // The seed chooses the partitions of large recordings and the damage. Without KAFSCK_EXHAUSTIVE it also
 // chooses one stage of every other recording, and one set of side inputs.
@@ -228,8 +228,9 @@ type lawAnswer struct {
 	leader model.BrokerRef
 	// lacks has, by offset, an entry for each record that the leader lacks, whatever its grade: the node
 	// that holds it or on which it is damaged, or "".
-	lacks   map[int64][]string
-	retried int64
+	lacks       map[int64][]string
+	retried     int64
+	isCompacted bool
 	// deferred are the undetermined ranges of a damaged leader.
 	deferred []model.Undetermined
 }
@@ -304,7 +305,7 @@ func (l *lawCase) check(t *testing.T, title string, disks fstest.MapFS, sides []
 
 // withinTheTruth checks that the losses count no offset more often than records are gone from it.
 func (l *lawCase) withinTheTruth(t *testing.T, p *model.Partition, leader *model.Copy) (answer lawAnswer, err error) {
-	answer = lawAnswer{leader: leader.Broker, lacks: map[int64][]string{}, retried: p.Retried}
+	answer = lawAnswer{leader: leader.Broker, lacks: map[int64][]string{}, retried: p.Retried, isCompacted: p.Compacted()}
 	if len(leader.Log.Damage(false)) > 0 {
 		answer.deferred = p.Undetermined
 	}
@@ -355,11 +356,24 @@ func (l *lawCase) hiddenOffsets(partition string, before, after lawAnswer, added
 		isDeferred := slices.ContainsFunc(after.deferred, func(u model.Undetermined) bool {
 			return u.Unreadable && u.From <= offset && offset < u.To
 		})
-		if len(after.lacks[offset]) < len(nodes) && !same && !isDeferred {
+		if len(after.lacks[offset]) >= len(nodes) || same || isDeferred {
+			continue
+		}
+		if !after.isCompacted || !after.lacksLaterValue(disks[added], offset, disks[nodes[0]][offset].key) {
 			hidden = append(hidden, offset)
 		}
 	}
 	return hidden
+}
+
+// lacksLaterValue reports whether a disk has a value of a key after an offset, and the answer names that one as lost.
+func (a lawAnswer) lacksLaterValue(disk map[int64]writtenRecord, offset int64, key string) bool {
+	for later, r := range disk {
+		if later > offset && r.key == key && len(a.lacks[later]) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // judgeInputs is stories for inputs that may include the server log of a broker that the disks do not know.
