@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -36,12 +37,12 @@ func provedByBatches(t *testing.T, a, b string) (facts []string) {
 	var begun []string
 	for _, row := range runForm(t, "epochs", a, b).of("epochs") {
 		isFirst := row["dir"] == a
-		highest := -1.0
+		highest := int64(-1)
 		for _, r := range row["ranges"].([]any) {
 			if r := r.(map[string]any); r["inBatches"] == true {
 				facts = append(facts, fmt.Sprint("range ", isFirst, r["epoch"], r["from"], r["to"]))
 				// Kafka writes no entry for an epoch that goes back, as in KIP-279.
-				epoch := r["epoch"].(float64)
+				epoch := sure(r["epoch"].(json.Number).Int64())
 				if isFirst && 0 <= highest && highest < epoch {
 					begun = append(begun, fmt.Sprint(epoch, " "))
 				}
