@@ -2,13 +2,14 @@ package cli
 
 import (
 	"encoding/json"
-	"kafsck/internal/fixture"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"kafsck/internal/fixture"
 )
 
 // forEachReleasedFolder runs a test on the incident folders that a release left in one state. The incident is an

@@ -2,10 +2,11 @@ package outfile
 
 import (
 	"io/fs"
-	"kafsck/internal/rofs"
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"kafsck/internal/rofs"
 )
 
 // privateMode is the mode of all that kafsck creates, apart from metrics and Kafka's own files. Even an output without
