@@ -1,6 +1,7 @@
 package exportrun
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/diff"
@@ -78,11 +79,6 @@ func unendedTransactions(p *model.Partition, log *model.Copy, known []splitTrans
 		return nil, nil
 	}
 	var saved []replica.Span // in the leader's offsets
-	for _, t := range known {
-		if t.holder == log {
-			saved = append(saved, replica.Span{From: t.from, To: t.to})
-		}
-	}
 	var holders []*model.Copy
 	for l := range model.Pieces(p.Losses) {
 		holder, _ := copyWithRecords(p, l)
@@ -98,6 +94,15 @@ func unendedTransactions(p *model.Partition, log *model.Copy, known []splitTrans
 			if !m.IsUnended {
 				continue
 			}
+			inLog, errLog := offsetsOf(known, log, m.From+m.Shift, m.To+m.Shift)
+			inHolder, errHolder := offsetsOf(known, holder, m.From, m.To)
+			if err := cmp.Or(errLog, errHolder); err != nil {
+				return nil, err
+			}
+			saved = append(saved, inLog...)
+			for _, s := range inHolder {
+				saved = append(saved, replica.Span{From: s.From + m.Shift, To: s.To + m.Shift})
+			}
 			for _, s := range spans.Gaps(spans.Merge(saved), m.From+m.Shift, m.To+m.Shift) {
 				saved = append(saved, s)
 				found = append(found, splitTransaction{holder: holder, loss: l, producer: anyProducer, from: s.From - m.Shift, to: s.To - m.Shift, cause: export.CauseMarkerLost})
@@ -105,4 +110,22 @@ func unendedTransactions(p *model.Partition, log *model.Copy, known []splitTrans
 		}
 	}
 	return found, nil
+}
+
+// offsetsOf returns the offsets in [from, to) at which a log has batches of some transactions. The batches of other
+// producers may lie between them.
+func offsetsOf(list []splitTransaction, log *model.Copy, from, to int64) (offsets []replica.Span, err error) {
+	for b, err := range log.Blocks(from, to) {
+		if err != nil {
+			return nil, err
+		}
+		has := func(t splitTransaction) bool {
+			isInside := t.from <= b.Base && b.Base < t.to
+			return isInside && t.producer == b.ProducerID && t.holder.EpochAt(b.Base) == b.Epoch
+		}
+		if slices.ContainsFunc(list, has) {
+			offsets = spans.Append(offsets, replica.Span{From: b.Base, To: b.Next()})
+		}
+	}
+	return offsets, nil
 }
