@@ -403,9 +403,13 @@ func FuzzRead(f *testing.F) {
 		if file.NewestFirst {
 			slices.Reverse(file.Events)
 		}
+		// The reader unpacks gzip, decodes the escapes of JSON, and strips the colours of a terminal.
+		isDecoded := bytes.HasPrefix(data, []byte{0x1f}) || bytes.ContainsAny(data, "\\\x1b")
 		last := int64(0)
 		for _, e := range file.Events {
-			if e.Line <= last || e.Line > file.Lines || len(e.Text) > serverlog.MaxText || !bytes.Contains(data, []byte(e.Text)) && data[0] != 0x1f && !bytes.Contains(data, []byte{'\\'}) {
+			isFromInput := isDecoded || bytes.Contains(data, []byte(e.Text))
+			isInOrder := last < e.Line && e.Line <= file.Lines
+			if !isInOrder || len(e.Text) > serverlog.MaxText || !isFromInput {
 				t.Fatalf("event %+v", e)
 			}
 			last = e.Line
