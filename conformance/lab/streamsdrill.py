@@ -54,6 +54,7 @@ KNOWN_SKIP = (
     "and then skips the new records at the offsets that it had read before the election"
 )
 KNOWN_DELETION = "the closing check counts records as missing that Kafka Streams had deleted on the old leader just before its crash"
+KNOWN_FOLLOWER = "Kafka missed the divergence of a repartition topic, and marked the follower as failed"
 
 
 def was_deleted(missing: Row, server_log: str) -> bool:
@@ -218,6 +219,12 @@ class Drill:
             missing = [row for row in owner.seen if row["type"] == "unaccounted"]
             if missing and all(was_deleted(row, Path(self.lab.log_file(row["broker"])).read_text()) for row in missing):
                 self.known_cause = KNOWN_DELETION
+            raise
+        except RuntimeError:
+            lagging = {f"{state['topic']}-{state['partition']}" for state in self.lab.states() if len(state["isr"]) < len(state["replicas"])}
+            failed = re.findall(r"Unexpected offset in append to (\S+-repartition-\d+)\.", Path(self.lab.log_file(1)).read_text())
+            if lagging and lagging <= set(failed):
+                self.known_cause = KNOWN_FOLLOWER
             raise
         return owner
 
