@@ -403,8 +403,8 @@ func FuzzRead(f *testing.F) {
 		if file.NewestFirst {
 			slices.Reverse(file.Events)
 		}
-		// The reader unpacks gzip, decodes the escapes of JSON, and strips the colours of a terminal.
-		isDecoded := bytes.HasPrefix(data, []byte{0x1f}) || bytes.ContainsAny(data, "\\\x1b")
+		// The reader unpacks gzip, decodes the escapes of JSON, strips the colours of a terminal, and replaces no-break spaces.
+		isDecoded := bytes.HasPrefix(data, []byte{0x1f}) || bytes.ContainsAny(data, "\\\x1b\u00a0")
 		last := int64(0)
 		for _, e := range file.Events {
 			isFromInput := isDecoded || bytes.Contains(data, []byte(e.Text))
