@@ -68,7 +68,7 @@ func (lab *browserLab) testTasks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			x := lab.open(t, 80, 24, "busy/incident").atMost(6)
-			x.judged("Keep brokers 1 and 3 stopped")
+			x.judged("DO NOT START brokers 1 and 3 yet")
 			x.press("Down").sees("›L " + topic + " ")
 			task(t, x)
 		})
