@@ -16,7 +16,9 @@ import (
 // plan without an action. A "?" marks an action that waits for a word.
 var offered = map[string]string{
 	"BR-01a": "rewrite-epochs", "BR-01b": "rewrite-epochs", "BR-01c": "rewrite-epochs", "BR-01d": "rewrite-epochs",
-	"BR-05a": "rewrite-epochs", "BR-05b": "rewrite-epochs", "BR-05c": "rewrite-epochs", "BR-06": "rewrite-epochs", "BR-08": "rewrite-epochs",
+	"BR-05a": "rewrite-epochs", "BR-05b": "rewrite-epochs", "BR-05c": "rewrite-epochs", "BR-06": "rewrite-epochs",
+	// A deletion of records leaves the same files as these two.
+	"BR-08": "rewrite-epochs?", "BR-46c": "fix-checkpoint-line?",
 	"BR-10": "rewrite-epochs remove-file",
 	// Cut where its followers cut it anyway, once somebody says so; export comes first.
 	"BR-16": "truncate?", "BR-20": "truncate?",
@@ -26,7 +28,7 @@ var offered = map[string]string{
 	"BR-37b": "remove-file", "BR-37c": "rebuild-timeindex", "BR-39": "remove-file",
 	"BR-41a": "rewrite-checkpoint", "BR-41b": "rewrite-checkpoint", "BR-41c": "rewrite-checkpoint", "BR-41d": "rewrite-checkpoint",
 	"BR-43": "fix-checkpoint-line", "BR-44a": "fix-checkpoint-line", "BR-44b": "fix-checkpoint-line", "BR-44c": "fix-checkpoint-line",
-	"BR-46a": "fix-checkpoint-line", "BR-46b": "fix-checkpoint-line", "BR-46c": "fix-checkpoint-line", "BR-47a": "fix-checkpoint-line", "BR-47c": "fix-checkpoint-line",
+	"BR-46a": "fix-checkpoint-line", "BR-46b": "fix-checkpoint-line", "BR-47a": "fix-checkpoint-line", "BR-47c": "fix-checkpoint-line",
 	"BR-48a": "rebuild-snapshot", "BR-48b": "rebuild-snapshot", "BR-48c": "rebuild-snapshot", "BR-48d": "rebuild-snapshot", "BR-48e": "rebuild-snapshot",
 	"BR-51": "take-from-sibling", "BR-54": "remove-file",
 	"BR-56a": "undo-cleaning", "BR-56b": "undo-cleaning", "BR-56c": "finish-cleaning", "BR-56d": "finish-cleaning", "BR-56e": "finish-cleaning",
