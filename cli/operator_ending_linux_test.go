@@ -61,19 +61,19 @@ var pinnedEndings = map[uint64]string{
 	5:  "closed [keep-stopped keep plan repair inspect start copy restore restart-clients close save manual]",
 	8:  "closed [keep-stopped keep plan repair inspect start elect format copy restore restart-clients close]",
 	10: "closed [keep-stopped setting keep add-input plan repair inspect save start copy restore restart-clients close]",
-	16: "closed [keep-stopped keep plan repair inspect save start copy restore restart-clients close manual stop add-input]",
+	16: "closed [keep-stopped keep plan repair inspect save start copy keep-running restore restart-clients close manual stop add-input]",
 	24: "closed [keep-stopped keep add-input inspect start copy save restore close]",
 	// These stop a broker for a repair after the restore, or export in vain, or start a broker unasked before an election.
-	42: "closed [keep-stopped keep plan repair inspect start copy save restore restart-clients close manual stop add-input]",
+	42: "closed [keep-stopped keep plan repair inspect start copy save keep-running restore restart-clients close manual stop add-input]",
 	61: "limit: it ends no transaction [keep-stopped keep plan repair inspect elect setting save start format undo-setting copy abort restore restart-clients close]",
 	63: "closed [keep-stopped keep add-input save inspect start copy restore close]",
-	72: "closed [keep-stopped keep plan repair inspect save restore restart-clients copy close stop start]",
+	72: "closed [keep-stopped keep plan repair inspect save keep-running restore restart-clients copy close stop start]",
 	// These start a broker unasked while it is asked for records, or replace a disk before an election.
-	112: "limit: it ends no transaction [keep-stopped keep save format start copy inspect restore restart-clients close abort]",
+	112: "limit: it ends no transaction [keep-stopped keep save format start copy inspect keep-running restore restart-clients close abort]",
 	119: "limit: it ends no transaction [keep-stopped keep add-input plan repair inspect save start copy restore restart-clients close manual stop abort]",
 	129: "closed [keep-stopped keep elect format start copy inspect close]",
 	142: "limit: it creates no topic [keep-stopped keep add-input inspect copy stop plan repair save start restore restart-clients close create-topic]",
-	148: "closed [keep-stopped keep add-input plan repair inspect start copy save restore restart-clients close]",
+	148: "closed [keep-stopped keep add-input plan repair inspect start copy save keep-running restore restart-clients close]",
 	// These stop all brokers for a blocked producer, meet a later fault, say that all brokers were down, or leave a gap before a last batch.
 	20:  "closed [keep-stopped keep add-input inspect start copy save restore stop plan repair elect restart-clients close]",
 	283: "closed [keep-stopped keep plan start copy inspect stop repair save restore close manual]",
@@ -82,9 +82,9 @@ var pinnedEndings = map[uint64]string{
 	// The export leaves out a partition, so only the closing check finds the group that is beyond its end.
 	264: "limit: it takes no commits of groups [keep-stopped keep stop copy inspect plan repair elect save start restore restart-clients close manual reset-groups]",
 	// These start a broker unasked although it was stated to be stopped, or need records before a plan on incomplete inputs.
-	218: "closed [keep-stopped keep plan repair inspect save start format restore copy close stop]",
+	218: "closed [keep-stopped keep keep-running plan repair inspect save start format copy restore close stop]",
 	504: "closed [keep-stopped keep add-input inspect stop copy plan repair save start restore restart-clients close]",
-	750: "limit: it ends no transaction [keep-stopped add-input keep inspect plan repair stop copy start format restore restart-clients save close manual abort]",
+	750: "limit: it ends no transaction [keep-stopped add-input keep inspect plan repair stop start format copy save restore restart-clients close manual abort]",
 	925: "limit: it ends no transaction [keep-stopped keep add-input inspect stop copy save format start restore close manual plan repair abort]",
 	// This one repeats an export after an election.
 	1815: "closed [keep-stopped keep add-input inspect elect setting save format start undo-setting copy restore close manual]",

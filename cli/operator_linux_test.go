@@ -116,6 +116,7 @@ func (o *operator) take(s steps.Step) ending {
 		if !o.hasStarted && !s.IfDown {
 			o.cluster.Kill(s.Brokers...)
 		}
+	case steps.KeepRunning: // the operator stops no broker before a step says so
 	case steps.Start:
 		return o.start(s)
 	case steps.Stop:
@@ -249,7 +250,7 @@ func (o *operator) continueWith(command string) ending {
 	}
 	key := outline(list)
 	o.lists[key]++
-	withoutEffect := []steps.Kind{steps.KeepStopped, steps.Clients, steps.Setting}
+	withoutEffect := []steps.Kind{steps.KeepStopped, steps.KeepRunning, steps.Clients, steps.Setting}
 	next, _ := lists.Find(list, func(s steps.Step) bool { return !s.Optional && !slices.Contains(withoutEffect, s.Kind) })
 	if o.lists[key] > 1 && next.Kind == steps.Copy {
 		o.usesBundles = true // the brokers' own directories are not enough
