@@ -171,7 +171,8 @@ func requireOneOutcome(t *testing.T, dir string) {
 
 func plannedTransactions(t *testing.T, dir string) []plan.CrashTxn {
 	file := filepath.Join(t.TempDir(), "plan.json")
-	stopped := !strings.Contains(t.Name(), "hot") // a false statement would make the plan judge another incident
+	// A false statement would make the plan judge another incident.
+	stopped := !strings.Contains(t.Name(), "hot") && !strings.HasSuffix(t.Name(), "/rsync")
 	kafsck("repair", "plan", fmt.Sprint("--stopped=", stopped), "--out", file, dir)
 	stored, err := os.ReadFile(file)
 	if err != nil {
