@@ -70,7 +70,7 @@ var pinnedEndings = map[uint64]string{
 	72: "closed [keep-stopped keep plan repair inspect save keep-running restore restart-clients copy close stop start]",
 	// These start a broker unasked while it is asked for records, or replace a disk before an election.
 	112: "limit: it ends no transaction [keep-stopped keep save format start copy inspect keep-running restore restart-clients close abort]",
-	119: "limit: it ends no transaction [keep-stopped keep add-input plan repair inspect save start copy restore restart-clients close manual stop abort]",
+	119: "limit: it ends no transaction [keep-stopped keep add-input plan repair inspect save keep-running restore copy close manual stop start abort]",
 	129: "closed [keep-stopped keep elect format start copy inspect close]",
 	142: "limit: it creates no topic [keep-stopped keep add-input inspect copy stop plan repair save start restore restart-clients close create-topic]",
 	148: "closed [keep-stopped keep add-input plan repair inspect start copy save keep-running restore restart-clients close]",

@@ -175,7 +175,7 @@ func writtenAfterMetadata(p *model.Partition, log, holder *model.Copy, from, to 
 
 // WithoutCopySkew leaves out the records that a log lacks only because it was copied earlier than the holder. This
 // applies to the leader and to followers that were running and in sync. Any other replica is judged as it was copied.
-func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Gone) (out []diff.Gone, err error) {
+func WithoutCopySkew(known *knownfile.List, p *model.Partition, log, holder *model.Copy, list []diff.Gone) (out []diff.Gone, err error) {
 	r := &p.Ruling
 	inSync := log.Hot() && r.Leader != nil && (r.Guess || slices.Contains(r.Eligible, log.Broker.ID))
 	if log != r.LeaderCopy && !inSync {
@@ -188,13 +188,23 @@ func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Go
 		}
 		switch {
 		case later:
-		case g.Reason == diff.Latest && CleanedMeanwhile(p, log, g.From, g.To):
+		case g.Reason == diff.Latest && !isKnownLost(known, p, holder, g.From, g.To) && CleanedMeanwhile(p, log, g.From, g.To):
 		case g.Reason == diff.Absent && DeletedMeanwhile(p, log, g.From, g.To):
 		default:
 			out = append(out, g)
 		}
 	}
 	return out, nil
+}
+
+// isKnownLost reports whether a file lists some records of a holder as lost. A log then lacks them however it was copied.
+func isKnownLost(known *knownfile.List, p *model.Partition, holder *model.Copy, from, to int64) bool {
+	covers := func(r knownfile.Range) bool {
+		hasOffsets := r.From != nil && r.To != nil
+		isAround := hasOffsets && *r.From <= from && to <= *r.To
+		return isAround && !r.AtRisk && slices.Contains(r.Epochs, holder.EpochAt(from))
+	}
+	return slices.ContainsFunc(known.Of(p.Cluster.ID, p.TopicID, p.Name), func(f *knownfile.Partition) bool { return slices.ContainsFunc(f.Ranges, covers) })
 }
 
 // mayHaveLostLater reports whether records after an offset of the leader's log may have been lost. A former leader may have
@@ -212,7 +222,8 @@ func markCopySkew(known *knownfile.List, p *model.Partition, d *diff.Divergence,
 		d.CopiedLater, err = CopiedLater(p, sides[0], sides[1], d.From, d.To)
 	case diff.RecordLoss:
 		deposed := d.Bad == 1 && mayHaveLostLater(known, p, sides[0], d.From)
-		if !deposed && CleanedMeanwhile(p, sides[d.Bad], d.From, d.To) {
+		isExplained := deposed || isKnownLost(known, p, sides[1-d.Bad], d.From, d.To)
+		if !isExplained && CleanedMeanwhile(p, sides[d.Bad], d.From, d.To) {
 			d.Kind, d.Bad = diff.Compaction, -1
 		}
 	case diff.MissingRange:

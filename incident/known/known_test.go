@@ -119,3 +119,30 @@ func TestAKnownLossExplainsAMissingKey(t *testing.T) {
 		}
 	}
 }
+
+// The running leader lacks the key of offset 1, which its cleaner may have removed during the copy.
+func TestAKnownLossOfAKeyLeavesNoDoubtAboutALaterCopy(t *testing.T) {
+	const compacted = `
+		create 1,2 cleanup.policy=compact
+		wait ; replica 1 ; segment 0 ; batch deltas=0,2 step=0 ; segment 3 ; batch ; hw 4 ; cleaner 3 ; epochs 0:0 ; metadata
+		wait
+		replica 2 ; segment 0 ; batch records=3 step=0 ; segment 3 ; batch ; hw 4 ; epochs 0:0`
+	for lost, isSame := range map[string]bool{
+		`"from":1,"to":2,"epochs":[0]`: true,
+		`"from":0,"to":3,"epochs":[0]`: true,
+		`"from":0,"to":1,"epochs":[0]`: false,
+		`"from":1,"to":2,"epochs":[4]`: false, // another history has lost other records at that offset
+	} {
+		list := new(knownfile.List)
+		if err := list.Read("known.jsonl", strings.NewReader(`{"type":"loss","partition":"t-0","toExact":true,`+lost+"}\n")); err != nil {
+			t.Fatal(err)
+		}
+		p := scenario.Partition(t, scenario.Open(t, compacted, incident.Options{Known: list}))
+		if (len(p.Known.Losses) == 1) != isSame || (len(p.Undetermined) == 0) != isSame {
+			t.Errorf("with the loss %s, the known losses are %+v and the doubts %+v", lost, p.Known.Losses, p.Undetermined)
+		}
+		if len(p.Losses)+len(p.Divergences) > 0 && isSame {
+			t.Errorf("the known loss %s is reported again: %+v %+v", lost, p.Losses, p.Divergences)
+		}
+	}
+}

@@ -118,7 +118,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			return nil, nil, err
 		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == leader.Log.LogEndOffset })
-		if list, err = compare.WithoutCopySkew(p, leader, h, list); err != nil {
+		if list, err = compare.WithoutCopySkew(j.inc.Options.Known, p, leader, h, list); err != nil {
 			return nil, nil, err
 		}
 		list, retries, err := diff.MatchRetries(leader.Content(), h.Content(), list)
