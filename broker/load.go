@@ -117,6 +117,8 @@ type Loaded struct {
 	// readsUnstable: the load looks up the batch of the first unstable offset (a transaction that is
 	// open, or ended above the high watermark), which fails in a log directory that has failed.
 	readsUnstable bool
+	// isUnreported is set if the outcome is DirOffline, but the broker does not count the directory as failed.
+	isUnreported bool
 }
 
 // State is what the broker holds in memory of the replica.
@@ -175,7 +177,7 @@ func (l *loader) run() (*Loaded, error) {
 	case err == nil:
 	case errors.As(err, &t):
 		out.Outcome, out.Why, out.File = BrokerAborts, t.Error(), t.file
-		if t.kind == ioException || t.kind == storageException {
+		if t.isIO() {
 			out.Outcome = DirOffline
 		}
 	default:

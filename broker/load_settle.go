@@ -2,13 +2,13 @@ package broker
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"kafsck/logdir"
 )
 
-// settle is UnifiedLog's constructor, and the high watermark that the replica gets from its
-// checkpoint (Partition.createLog).
+// settle is UnifiedLog's constructor, and what the broker then does with the log.
 func (l *loader) settle(logStart, end, recoveryPoint int64) error {
 	out := l.out
 	out.LogStartOffset, out.LogEndOffset = logStart, end
@@ -22,20 +22,6 @@ func (l *loader) settle(logStart, end, recoveryPoint int64) error {
 	if err != nil {
 		return err
 	}
-	hw := l.HighWatermark
-	if hw < logStart {
-		hw = logStart
-	} else if hw >= end {
-		hw = end
-	}
-	out.HighWatermark, out.LastStableOffset = hw, hw
-	l.producers.onHighWatermark(hw)
-	if first, err = l.unstable(logStart, end); err != nil {
-		return err
-	}
-	if first != nil && *first < hw {
-		out.LastStableOffset = *first
-	}
 	switch {
 	case l.p.State == logdir.Delete:
 		out.Outcome = DirAsDeletion
@@ -46,6 +32,36 @@ func (l *loader) settle(logStart, end, recoveryPoint int64) error {
 	case !id && !l.KeepStray && !l.Version.Before(3, 8):
 		out.Outcome = BecomesStray
 		l.act(Action{Action: ActRenameStray, File: "", Why: topicName + " is missing, so the broker does not know the topic id. It renames the directory to -stray and never serves it."})
+	}
+	return l.applyHighWatermark(logStart, end)
+}
+
+// applyHighWatermark is Partition.createLog. It runs after all logs are loaded, and only for a replica, so no exception
+// aborts the start (ReplicaManager.applyDelta, BrokerMetadataPublisher).
+func (l *loader) applyHighWatermark(logStart, end int64) error {
+	out := l.out
+	hw := l.HighWatermark
+	if hw < logStart {
+		hw = logStart
+	} else if hw >= end {
+		hw = end
+	}
+	out.HighWatermark, out.LastStableOffset = hw, hw
+	l.producers.onHighWatermark(hw)
+	first, err := l.unstable(logStart, end)
+	if first != nil && *first < hw {
+		out.LastStableOffset = *first
+	}
+	t, isThrown := errors.AsType[*thrown](err)
+	switch {
+	case !isThrown:
+		return err
+	case out.Outcome != OK:
+	case t.isIO():
+		return err
+	default:
+		out.Outcome, out.File, out.isUnreported = DirOffline, t.file, true
+		out.Why = t.Error() + ", so this replica cannot become leader or follower" + keepsRunning
 	}
 	return nil
 }

@@ -39,6 +39,8 @@ func (t *thrown) Error() string {
 	return fmt.Sprintf("%s at position %d: %s (%s)", t.file, t.position, t.what, t.class)
 }
 
+func (t *thrown) isIO() bool { return t.kind == ioException || t.kind == storageException }
+
 // throws reports whether err is an exception of one of the kinds.
 func throws(err error, kinds ...exception) bool {
 	t, ok := errors.AsType[*thrown](err)

@@ -177,6 +177,16 @@ func (s *starter) abort(where, format string, args ...any) {
 	}
 }
 
+const keepsRunning = ", although the broker keeps running and reports no offline directory"
+
+// unserved notes a failure that the broker only logs. A reported failure counts before it.
+func (d *StartedDir) unserved(where, format string, args ...any) {
+	if d.Outcome == OK {
+		d.offline(where, format, args...)
+		d.isUnreported = true
+	}
+}
+
 // offline takes a log directory out of service. The first reason counts.
 func (d *StartedDir) offline(where, format string, args ...any) {
 	if !d.isReportedOffline() {

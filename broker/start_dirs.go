@@ -49,14 +49,14 @@ func (s *starter) highWatermarks(d *StartedDir) {
 	case !slices.ContainsFunc(d.Partitions, needsHighWatermark):
 	case s.ioError(f.Malformed):
 		d.offline(f.File.Path, effect, f.File.Name, "", f.Malformed)
-	case d.Outcome == OK:
-		d.offline(f.File.Path, effect, f.File.Name, ", although the broker keeps running and reports no offline directory", f.Malformed)
-		d.isUnreported = true
+	default:
+		d.unserved(f.File.Path, effect, f.File.Name, keepsRunning, f.Malformed)
 	}
 }
 
 func needsHighWatermark(sp *StartedPartition) bool {
-	loads := sp.Err != nil || (sp.Loaded != nil && sp.Loaded.Outcome == OK) // a replica that was not read fails in one way or the other
+	isLoaded := sp.Loaded != nil && (sp.Loaded.Outcome == OK || sp.Loaded.isUnreported)
+	loads := sp.Err != nil || isLoaded // a replica that was not read fails in one way or the other
 	return loads && (sp.Partition.State == logdir.Live || sp.Partition.State == logdir.Future)
 }
 
@@ -211,7 +211,11 @@ func (s *starter) settle() {
 					s.abort(sp.Partition.Dir, "%s", sp.Loaded.Why)
 				}
 			case DirOffline:
-				if d.Reached && !out.BeforeLogs {
+				switch {
+				case !d.Reached || out.BeforeLogs:
+				case sp.Loaded.isUnreported:
+					d.unserved(sp.Partition.Dir, "%s", sp.Loaded.Why)
+				default:
 					d.offline(sp.Partition.Dir, "%s", sp.Loaded.Why)
 				}
 			}

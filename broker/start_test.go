@@ -244,6 +244,25 @@ func TestStartWithMalformedHighWatermarks(t *testing.T) {
 	}
 }
 
+// Kafka's classes did this in conformance.TestStartOfKnownDamage. The damaged segment has the first batch of an open
+// transaction, which Kafka looks up only once the high watermark has passed an earlier one.
+func TestAFailureAfterTheLoadAbortsNoStart(t *testing.T) {
+	root := fixture.Unpack(t, "transactions/stage1-killed/broker-2")
+	segment := filepath.Join(root, "tx-orders-0", "00000000000000000102.log")
+	content, err := os.ReadFile(segment)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const magicPosition = 16
+	content[magicPosition] ^= 0x80
+	if err := errors.Join(os.WriteFile(segment, content, 0o644), os.WriteFile(filepath.Join(root, ".kafka_cleanshutdown"), nil, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	if s := startOne(t, broker.StartOptions{}, root); s.Outcome != broker.DirOffline || s.Stops() {
+		t.Errorf("the outcome is %s, and the broker stops: %v (%s)", s.Outcome, s.Stops(), s.Why)
+	}
+}
+
 // Kafka 4.4.0 did this in conformance.TestStartOfDamage.
 func TestAnEmptiedMetadataLogLosesItsTemporaryEpochFile(t *testing.T) {
 	const temporary = "leader-epoch-checkpoint.tmp"
