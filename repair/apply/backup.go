@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"kafsck/internal/lists"
@@ -71,17 +70,10 @@ func backupOf(r *root, plan string) backup {
 // backupsAround lists the backups beside and inside a log directory. Some may be those of a directory with a longer name.
 func backupsAround(logDir string) []backup { return new(Backups).around(logDir) }
 
-// Backups finds the backups of many log directories. It lists each folder and reads each journal only once, so it does not
-// see later changes. The zero value is ready for use.
+// Backups finds the backups of many log directories. It lists each folder only once, so it does not see later changes.
+// The zero value is ready for use.
 type Backups struct {
-	candidates map[string][]os.DirEntry    // by folder
-	finished   map[string][]finishedBackup // by log directory
-}
-
-// finishedBackup is the backup of a finished repair.
-type finishedBackup struct {
-	backup
-	journal func() (*journal, error)
+	candidates map[string][]os.DirEntry // by folder
 }
 
 func (known *Backups) candidatesIn(dir string) []os.DirEntry {
@@ -95,21 +87,11 @@ func (known *Backups) candidatesIn(dir string) []os.DirEntry {
 	return known.candidates[dir]
 }
 
-func (known *Backups) finishedAround(logDir string) []finishedBackup {
-	list, isKnown := known.finished[logDir]
-	if isKnown {
-		return list
-	}
-	for _, b := range known.around(filepath.Clean(logDir)) {
-		if s, _ := b.state(); s == stateDone {
-			list = append(list, finishedBackup{b, sync.OnceValues(func() (*journal, error) { return readJournal(b) })})
-		}
-	}
-	if known.finished == nil {
-		known.finished = map[string][]finishedBackup{}
-	}
-	known.finished[logDir] = list
-	return list
+func (known *Backups) finishedAround(logDir string) []backup {
+	return lists.Filter(known.around(filepath.Clean(logDir)), func(b backup) bool {
+		s, _ := b.state()
+		return s == stateDone
+	})
 }
 
 func (known *Backups) around(logDir string) (list []backup) {

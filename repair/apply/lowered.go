@@ -1,62 +1,31 @@
 package apply
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"kafsck/format/bundle"
 	"kafsck/internal/lists"
-	"kafsck/logdir"
 	"kafsck/repair/plan"
 )
 
-// LoweredWatermarks returns the logs from which finished repairs have removed the proof that they had been longer, although
-// no other replica was seen to have those records. Only the backups still show that loss. File is the path of the backup.
-func (known *Backups) LoweredWatermarks(logDir string) (ends []*bundle.LogEnd, failures []logdir.PathError) {
-	for _, b := range known.finishedAround(logDir) {
-		more, err := b.loweredWatermarks(filepath.Clean(logDir))
-		if err != nil {
-			failures = append(failures, logdir.PathError{Path: string(b.backup), Err: fmt.Errorf("this backup may show a loss, and was not read: %w", err)})
-		}
-		ends = append(ends, more...)
-	}
-	return ends, failures
-}
-
-func (b finishedBackup) loweredWatermarks(logDir string) (ends []*bundle.LogEnd, err error) {
-	j, err := b.journal()
-	if err != nil || j.Partition || b.logDir() != logDir {
-		return nil, err
-	}
-	var done plan.Done
-	record, err := os.ReadFile(b.file(reportName))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(record, &done)
-	}
-	if err != nil || done.Plan == nil {
-		return nil, err
-	}
-	for a := range lists.Pointers(done.Plan.Actions) {
-		isHere := 0 <= a.Root && a.Root < len(done.Plan.Roots) && done.Plan.Roots[a.Root].Name == j.Name
-		if !isHere || !slices.Contains(done.Carried, a.ID) {
+// LoweredWatermarks returns the logs from which a repair has removed the proof that they had been longer, although no other
+// replica was seen to have those records. Only the backup still shows that loss. File is the path of the backup.
+func (f *Finished) LoweredWatermarks() (ends []*bundle.LogEnd) {
+	p := f.done.Plan
+	for a := range lists.Pointers(p.Actions) {
+		isHere := 0 <= a.Root && a.Root < len(p.Roots) && p.Roots[a.Root].Name == f.journal.Name
+		if !isHere || !slices.Contains(f.done.Carried, a.ID) {
 			continue
 		}
-		if end := endAfter(done.Plan, a); end != nil {
-			end.File = string(b.backup)
-			end.CheckpointUs = proofTime(j, a).UnixMicro()
+		if end := endAfter(p, a); end != nil {
+			end.File = string(f.backup)
+			end.CheckpointUs = proofTime(f.journal, a).UnixMicro()
 			ends = append(ends, end)
 		}
 	}
-	return ends, nil
+	return ends
 }
 
 // proofTime returns when the broker wrote the high watermarks that an action has lowered, or else the newest file that it

@@ -1,8 +1,6 @@
 package apply
 
 import (
-	"encoding/json"
-	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -11,39 +9,16 @@ import (
 
 	"kafsck/format/checkpoint"
 	"kafsck/logdir"
-	"kafsck/repair/plan"
 )
 
-// MovedLogs returns the logs that finished repairs have moved out of a log directory. A backup that cannot be read is an error.
-func (known *Backups) MovedLogs(logDir string) (logs []logdir.MovedLog, failures []logdir.PathError) {
-	for _, b := range known.finishedAround(logDir) {
-		more, err := b.movedLogs(filepath.Clean(logDir))
-		if err != nil {
-			failures = append(failures, logdir.PathError{Path: string(b.backup), Err: fmt.Errorf("this backup may have a moved log, and was not read: %w", err)})
-		}
-		logs = append(logs, more...)
-	}
-	return logs, failures
-}
-
-func (b finishedBackup) movedLogs(logDir string) (logs []logdir.MovedLog, err error) {
-	j, err := b.journal()
-	if err != nil || len(j.Removed) == 0 || j.Partition || b.logDir() != logDir {
-		return nil, nil // LoweredWatermarks reports that error, also to a caller that takes no moved logs
-	}
-	var done struct {
-		Plan struct{ Actions []plan.Action }
-	}
-	record, err := os.ReadFile(b.file(reportName))
-	if err == nil {
-		err = json.Unmarshal(record, &done)
-	}
-	for _, a := range done.Plan.Actions {
-		if isRefetch(&a) && a.Dir != logdir.MetadataDir && slices.Contains(j.Removed, a.Dir) {
-			logs = append(logs, j.movedLog(a.Dir))
+// MovedLogs returns the logs that a repair has moved out of its log directory.
+func (f *Finished) MovedLogs() (logs []logdir.MovedLog) {
+	for _, a := range f.done.Plan.Actions {
+		if isRefetch(&a) && a.Dir != logdir.MetadataDir && slices.Contains(f.journal.Removed, a.Dir) {
+			logs = append(logs, f.journal.movedLog(a.Dir))
 		}
 	}
-	return logs, err
+	return logs
 }
 
 func (j *journal) movedLog(dir string) logdir.MovedLog {
