@@ -18,14 +18,13 @@ type Added struct {
 
 // Overlay returns a tree that also has some files, by their paths. A folder of theirs need not exist, if its parent does.
 func Overlay(fsys FS, files map[string]Added) FS {
-	tree := &overlay{FS: fsys, files: files, added: map[string][]fs.FileInfo{}, isHidden: map[string]bool{}}
+	tree := &overlay{FS: fsys, files: files, added: map[string][]fs.FileInfo{}, infos: map[string]fs.FileInfo{}, isHidden: map[string]bool{}}
 	for name, f := range files {
 		dir := path.Dir(name)
 		if tree.added[dir] == nil {
 			tree.addIfMissing(dir)
 		}
-		tree.added[dir] = append(tree.added[dir], renamed{f.Info, path.Base(name)})
-		tree.isHidden[name] = true
+		tree.add(name, f.Info)
 		if f.Hides != "" {
 			tree.isHidden[path.Join(dir, f.Hides)] = true
 		}
@@ -39,6 +38,8 @@ type overlay struct {
 	// added has the further entries of each folder, and isHidden the paths of those that they replace.
 	added    map[string][]fs.FileInfo
 	isHidden map[string]bool
+	// infos describes the added files and folders, by their paths.
+	infos map[string]fs.FileInfo
 }
 
 type renamed struct {
@@ -48,13 +49,18 @@ type renamed struct {
 
 func (r renamed) Name() string { return r.name }
 
+func (t *overlay) add(name string, info fs.FileInfo) {
+	t.infos[name] = renamed{info, path.Base(name)}
+	t.added[path.Dir(name)] = append(t.added[path.Dir(name)], t.infos[name])
+	t.isHidden[name] = true
+}
+
 func (t *overlay) addIfMissing(dir string) {
 	if _, err := t.FS.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return
 	}
 	if parent, err := t.FS.Lstat(path.Dir(dir)); err == nil {
-		t.added[path.Dir(dir)] = append(t.added[path.Dir(dir)], renamed{parent, path.Base(dir)})
-		t.isHidden[dir] = true
+		t.add(dir, parent)
 	}
 }
 
@@ -88,13 +94,8 @@ func (t *overlay) Stat(name string) (fs.FileInfo, error) {
 }
 
 func (t *overlay) describe(name string, other func(string) (fs.FileInfo, error)) (fs.FileInfo, error) {
-	if f, isAdded := t.files[name]; isAdded {
-		return renamed{f.Info, path.Base(name)}, nil
-	}
-	for _, folder := range t.added[path.Dir(name)] {
-		if folder.Name() == path.Base(name) {
-			return folder, nil
-		}
+	if info, isAdded := t.infos[name]; isAdded {
+		return info, nil
 	}
 	return other(name)
 }
