@@ -251,20 +251,23 @@ func isFailoverTail(p *model.Partition, leader *model.Copy, l *model.Loss, all [
 		hasOtherCause := other.Cause != model.CauseUnknown && other.Cause != model.CauseNotReplicated
 		hasSign := other.Committed == commitment.Yes || hasOtherCause || isAcknowledged
 		// An ordinary failover truncates no committed record, so it explains nothing that follows one.
-		precedes := other.Committed == commitment.Yes && other.To != nil && *other.To == *l.From && lists.ContainsAny(other.Copies, l.Copies)
+		adjoins := other.To != nil && *other.To == *l.From
+		precedes := other.Committed == commitment.Yes && adjoins && lists.ContainsAny(other.Copies, l.Copies)
 		return precedes || (isOfSameEpoch && hasSign)
 	}
 	if slices.ContainsFunc(all, isSuspect) {
 		return false
 	}
-	next := lastToShorten(leader, e)
-	if !l.Counts() || endsBefore(p, next) {
-		own := p.ReadableLive()[0]
-		hadPeer := !l.Counts() || model.StandingOf(p.Changes, own.Broker) <= model.HasInSyncPeer
-		isElected := next <= e+epochsOfFailover(p) && !model.UncleanAfter(p, e) && !p.Asked.MayForkEarlier
-		return hadPeer && (!l.Counts() || (isElected && isAboveWatermark(p, l)))
+	if !l.Counts() {
+		return true
 	}
-	return false
+	next := lastToShorten(leader, e)
+	if !endsBefore(p, next) {
+		return false
+	}
+	hadPeer := model.StandingOf(p.Changes, p.ReadableLive()[0].Broker) <= model.HasInSyncPeer
+	isElected := next <= e+epochsOfFailover(p) && !model.UncleanAfter(p, e) && !p.Asked.MayForkEarlier
+	return hadPeer && isElected && isAboveWatermark(p, l)
 }
 
 // endsBefore reports whether the metadata among the inputs do not reach an epoch.
