@@ -8,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/format/bundle"
 	"kafsck/incident/model"
+	"kafsck/internal/lists"
 	"kafsck/internal/spans"
 	"kafsck/records/export"
 	"kafsck/records/receipt"
@@ -103,7 +104,8 @@ func unendedTransactions(p *model.Partition, log *model.Copy, known []splitTrans
 			for _, s := range inHolder {
 				saved = append(saved, replica.Span{From: s.From + m.Shift, To: s.To + m.Shift})
 			}
-			for _, s := range spans.Gaps(spans.Merge(saved), m.From+m.Shift, m.To+m.Shift) {
+			saved = spans.Merge(saved)
+			for _, s := range spans.Gaps(saved, m.From+m.Shift, m.To+m.Shift) {
 				saved = append(saved, s)
 				found = append(found, splitTransaction{holder: holder, loss: l, producer: anyProducer, from: s.From - m.Shift, to: s.To - m.Shift, cause: export.CauseMarkerLost})
 			}
@@ -115,6 +117,10 @@ func unendedTransactions(p *model.Partition, log *model.Copy, known []splitTrans
 // offsetsOf returns the offsets in [from, to) at which a log has batches of some transactions. The batches of other
 // producers may lie between them.
 func offsetsOf(list []splitTransaction, log *model.Copy, from, to int64) (offsets []replica.Span, err error) {
+	list = lists.Filter(list, func(t splitTransaction) bool { return t.from < to })
+	if len(list) == 0 {
+		return nil, nil
+	}
 	for b, err := range log.Blocks(from, to) {
 		if err != nil {
 			return nil, err
