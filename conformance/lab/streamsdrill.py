@@ -11,7 +11,7 @@ of --spare, and the default Streams application must end the unclean election wi
 unread records that it has deleted itself. With an even seed, or if the dry run says that it cannot be spared, the operator
 allows duplicates. Each other count must agree with the positions, the offsets and the time span in the receipts.
 
-Two failures are known, and do not change the exit code. KNOWN_SKIP and KNOWN_DELETION below have their causes.
+Three failures are known, and do not change the exit code. KNOWN_SKIP, KNOWN_DELETION and KNOWN_FOLLOWER below have their causes.
 
 It needs the packages of requirements.txt. --libs must include Streams and Connect: add -Pstreams to the Maven command.
 """
@@ -220,10 +220,10 @@ class Drill:
             if missing and all(was_deleted(row, Path(self.lab.log_file(row["broker"])).read_text()) for row in missing):
                 self.known_cause = KNOWN_DELETION
             raise
-        except RuntimeError:
+        except RuntimeError as error:
             lagging = {f"{state['topic']}-{state['partition']}" for state in self.lab.states() if len(state["isr"]) < len(state["replicas"])}
             failed = re.findall(r"Unexpected offset in append to (\S+-repartition-\d+)\.", Path(self.lab.log_file(1)).read_text())
-            if lagging and lagging <= set(failed):
+            if str(error) == "timeout waiting for full ISRs" and lagging and lagging <= set(failed):
                 self.known_cause = KNOWN_FOLLOWER
             raise
         return owner
