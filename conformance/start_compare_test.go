@@ -76,9 +76,9 @@ func compareStart(t *testing.T, c *startCase, a *startAnswer, s *broker.Started)
 				differ("outcome", name, "not read: %v", p.Err)
 				continue
 			}
-			got := p.Loaded.Outcome == broker.DirOffline || p.Loaded.Outcome == broker.BrokerAborts
+			fails := p.Loaded.Outcome == broker.DirOffline || p.Loaded.Outcome == broker.BrokerAborts
 			failsAfterLoad := p.Loaded.Outcome == broker.DirOffline && k.HighWatermarkError != nil
-			if got != (k.Outcome != "ok") && !failsAfterLoad {
+			if fails != (k.Outcome != "ok") && !failsAfterLoad {
 				if !(k.Exception != nil && regexp.MustCompile("Duplicate log directories|already offline").MatchString(k.Exception.Message)) {
 					differ("outcome", name, "Kafka %s %v, kafsck %s (%s)", k.Outcome, k.Exception, p.Loaded.Outcome, p.Loaded.Why)
 					continue
