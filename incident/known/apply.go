@@ -30,7 +30,7 @@ func Losses(list *knownfile.List, p *model.Partition) {
 	}
 	past := m.past(list)
 	for c := range lists.Pointers(p.Crashes) {
-		if c.Open() && m.listsCrash(c) {
+		if c.Open() && m.acceptsCrash(c) {
 			c.SettledBy = model.SettledByKnown
 		}
 		// A crash that the server logs had settled is in no list.

@@ -43,6 +43,15 @@ func TestWhatAKnownFileSetsAside(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..10
 		`
+		// After the same crash, broker 1 leads again from offset 5.
+		restarted = `
+			create 1,2
+			change isr=1
+			fence 1 ; leader none
+			start 1 ; leader 1
+			replica 1 e0:0..5 e2:5..7
+			replica 2 e0:0..5 e2:5..7
+		`
 	)
 	line := func(kind, fields string) string { return `{"type":"` + kind + `","partition":"t-0",` + fields + "}\n" }
 	loss := func(fields string) string { return line("loss", `"toExact":true,`+fields) }
@@ -82,6 +91,12 @@ func TestWhatAKnownFileSetsAside(t *testing.T) {
 			crashed, line("crash", `"processes":["1@1"]`), reported{}},
 		{"The crash of a later process is a new one",
 			crashed, line("crash", `"processes":["1@0"]`), reported{Crash: true}},
+		{"A crash is known after the start if the records that were at risk have survived it",
+			restarted, line("crash", `"processes":["1@1"]`) + loss(`"from":3,"to":5,"epochs":[0],"atRisk":true`), reported{}},
+		{"It is open again if the start has truncated one of them",
+			restarted, line("crash", `"processes":["1@1"]`) + loss(`"from":3,"to":6,"epochs":[0],"atRisk":true`), reported{Crash: true}},
+		{"Records that were already lost stay accepted",
+			restarted, line("crash", `"processes":["1@1"]`) + loss(`"from":5,"to":9,"epochs":[0]`), reported{}},
 	} {
 		t.Run(row.rule, func(t *testing.T) {
 			list := new(knownfile.List)
