@@ -75,6 +75,12 @@ func TestOwnLossesAreKnown(t *testing.T) {
 	}
 }
 
+// acceptLosses is saveLosses for an operator who also gives up the records that are only at risk.
+func acceptLosses(t *testing.T, args ...string) string {
+	t.Helper()
+	return editLines(t, saveLosses(t, args...), "loss", func(l map[string]any) { delete(l, "atRisk") })
+}
+
 func TestKnownOnLaterCopies(t *testing.T) {
 	t.Parallel()
 	recovered, power := fixture.Shared(t, "recovery-recovered"), fixture.Shared(t, "recovery-power-loss")
@@ -91,7 +97,7 @@ func TestKnownOnLaterCopies(t *testing.T) {
 		if code, _, _ := kafsck(append([]string{"loss", "-q"}, c[1]...)...); code == 0 {
 			t.Errorf("%s has nothing to report", c[1])
 		}
-		file := saveLosses(t, c[0]...)
+		file := acceptLosses(t, c[0]...)
 		if code, count := withKnown(t, file, c[1]...); code != 0 {
 			t.Errorf("%s: exit code %d, lines %v", c[1], code, count)
 		}
@@ -100,7 +106,7 @@ func TestKnownOnLaterCopies(t *testing.T) {
 			t.Errorf("the verdict on %s: exit code %d\n%s", c[1], code, out)
 		}
 	}
-	earlier := editLines(t, saveLosses(t, power+"/power"), "crash", func(l map[string]any) { l["processes"] = []string{"1@1", "2@2", "3@3"} })
+	earlier := editLines(t, acceptLosses(t, power+"/power"), "crash", func(l map[string]any) { l["processes"] = []string{"1@1", "2@2", "3@3"} })
 	if code, _ := withKnown(t, earlier, power+"/power-restarted"); code&2 == 0 {
 		t.Errorf("an earlier crash hides a later one: exit code %d", code)
 	}
@@ -282,7 +288,7 @@ func TestRecordsAtRiskAreNoKnownLoss(t *testing.T) {
 		{[]string{"predict", "start", "--known", file, before}, -1, "EXTEND FIRST", "RECORDS REMOVED 0"},
 		{[]string{"predict", "leader", "--known", file, before}, -1, "EXTEND FIRST", "SAVE FIRST"},
 		{[]string{"--known", file, "--server-log", root + "/server-logs-restarted", after}, 1, "LOST", "OK  "},
-		{[]string{"--known", file, after}, 0, "KNOWN", "repair plan"},
+		{[]string{"--known", file, after}, 2, "UNDETERMINED whether anything is lost in 13 partitions", "repair plan"},
 		{[]string{"export", "--lost", "--known", file, before}, -1, `"lost-partition"`, "OK  "},
 		{[]string{after}, 2, "--known known.jsonl", "OK  "},
 		{[]string{"loss", "--acks", root + "/truth-at-power/acks.jsonl", "--acks-complete", after}, -1, "LOST", "Add --acks-complete"},
