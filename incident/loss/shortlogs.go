@@ -156,6 +156,13 @@ func (s *shortLog) isRedundantTo(c *model.Copy) bool {
 // forkIn returns the offset from which on a log has an epoch that the missing records cannot have had. Without such an
 // epoch, it returns the end of that log.
 func (s *shortLog) forkIn(p *model.Partition, log *model.Copy) (offset int64, isFork bool) {
+	if e, found := s.forkEpochIn(p, log); found {
+		return min(model.StartOrLogEnd(log, e), log.Log.LogEndOffset), true
+	}
+	return log.Log.LogEndOffset, false
+}
+
+func (s *shortLog) forkEpochIn(p *model.Partition, log *model.Copy) (e int32, found bool) {
 	began := epochsBegan(p, log)
 	for e := lastToShorten(log, s.latestEpoch); e < math.MaxInt32; e = lastToShorten(log, e) {
 		isLater := s.Dated && began[e] > s.WrittenMs
@@ -164,10 +171,20 @@ func (s *shortLog) forkIn(p *model.Partition, log *model.Copy) (offset int64, is
 		isDoubted := s.isKept || model.UncleanAfter(p, s.latestEpoch) || (standsForRunningLeader(p, log) && endsBefore(p, e))
 		isUnknownToFile := s.hasEpochFile && isDoubted && cleanSuccession(p, s.latestEpoch, e) == nil
 		if isLater || isUnknownToFile {
-			return min(model.StartOrLogEnd(log, e), log.Log.LogEndOffset), true
+			return e, true
 		}
 	}
-	return log.Log.LogEndOffset, false
+	return 0, false
+}
+
+// isOutdated reports whether a high watermark that may be from before a truncation must be, because the leaders that have
+// ended its epoch had every committed record.
+func (s *shortLog) isOutdated(p *model.Partition, leader *model.Copy) bool {
+	if !s.mayBeOutdated {
+		return false
+	}
+	e, found := s.forkEpochIn(p, leader)
+	return found && cleanSuccession(p, s.latestEpoch, e) != nil
 }
 
 // beyondKeptEnds is beyondEnds for the high watermarks in the files of kafsck prestart. It leaves out the offsets that
@@ -206,6 +223,9 @@ func (s *shortLog) countedIn(losses []model.Loss, sources []*shortLog) (list []r
 }
 
 func (s *shortLog) traces(p *model.Partition, leader *model.Copy, held []model.Loss) (out []model.Loss, err error) {
+	if s.isOutdated(p, leader) {
+		return nil, nil
+	}
 	fork, isFork := s.forkIn(p, leader)
 	reused, err := s.reusedFrom(p, leader, min(fork, s.watermark))
 	if err != nil {
