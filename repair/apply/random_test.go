@@ -31,7 +31,9 @@ func TestRepairOfRandomDamage(t *testing.T) {
 	}
 	base := fixture.Unpack(t, "base")
 	recordings := []string{"P1", "R3", "T1", "C1", "C1t", "B1", "R3s"}
-	for _, seed := range sweep.Seeds(t, 1, count) {
+	// This seed cuts two segments of one log, and makes the high watermark above its end malformed.
+	const shortLogWithTwoCuts = 845219
+	for _, seed := range append(sweep.Seeds(t, 1, count), shortLogWithTwoCuts) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))

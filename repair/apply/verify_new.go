@@ -72,7 +72,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 			return true
 		}
 		// The plan may leave the high watermark as evidence. In the input, the finding about the tail stood for this one.
-		if f.Code == finding.ReplicaFarBehindOwnHW && (a.Committed != nil || a.Kind == plan.CutTail) {
+		declaresShortLog := a.Committed != nil || a.Kind == plan.CutTail || a.HasEffect(plan.ProofRemoved)
+		if f.Code == finding.ReplicaFarBehindOwnHW && declaresShortLog {
 			return true
 		}
 		hasNoRange := f.At.From < 0 || f.At.To <= f.At.From
