@@ -17,6 +17,7 @@ import (
 	"kafsck/incident/fakecluster"
 	"kafsck/internal/buildinfo"
 	"kafsck/internal/fixture"
+	"kafsck/internal/lists"
 	"kafsck/internal/rofs"
 	"kafsck/internal/sweep"
 )
@@ -344,6 +345,8 @@ func TestRandomDamageGetsItsOldBytesOrNoPatch(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			b := newLedBroker(t, []string{stoppedBroker, killedBroker}[seed%2])
 			partition := []string{"orders-0", "payments-1", "clicks-2", "users-0", "__transaction_state-2"}[r.IntN(5)]
+			active := filepath.Base(lists.Last(glob(t, b.leader.Dir, partition+"/*.log")))
+			old := b.sealedLog(partition, active)
 			for range 1 + r.IntN(2) {
 				files := glob(t, b.dir, partition+"/*.log")
 				t.Log(damageAtRandom(t, r, files[r.IntN(len(files))]))
@@ -354,10 +357,39 @@ func TestRandomDamageGetsItsOldBytesOrNoPatch(t *testing.T) {
 			case strings.Contains(text, "could not be applied"), strings.Contains(text, "does not match the plan"):
 				t.Error("the planner and the verification disagree")
 			case strings.Contains(text, "the running leader;") && !strings.Contains(text, "lost its end"):
-				b.requireOldBytes(filepath.Base(glob(t, b.leader.Dir, partition+"/*.log")[len(glob(t, b.leader.Dir, partition+"/*.log"))-1]))
+				b.requireOldBytes(append(b.splitFiles(partition), active)...)
+				if b.sealedLog(partition, active) != old {
+					t.Error("the sealed segments have other bytes than before the damage")
+				}
 			}
 		})
 	}
+}
+
+// sealedLog returns the bytes of a partition's segments below the leader's active one.
+func (b *ledBroker) sealedLog(partition, active string) (content string) {
+	for _, file := range glob(b.t, b.dir, partition+"/*.log") {
+		if filepath.Base(file) < active {
+			content += contentOf(file)
+		}
+	}
+	return content
+}
+
+// splitFiles returns the files of each new segment and of the one before it. A cut exactly between two batches leaves an intact
+// segment, so the repair puts the missing batches into a new one.
+func (b *ledBroker) splitFiles(partition string) (names []string) {
+	segments := glob(b.t, b.dir, partition+"/*.log")
+	for i := 1; i < len(segments); i++ {
+		if _, isOld := b.intact[strings.TrimPrefix(segments[i], b.dir)]; isOld {
+			continue
+		}
+		for _, segment := range segments[i-1 : i+1] {
+			base := strings.TrimSuffix(strings.TrimPrefix(segment, b.dir), ".log")
+			names = append(names, base+".log", base+".index", base+".timeindex", base+".txnindex")
+		}
+	}
+	return names
 }
 
 func damageAtRandom(t *testing.T, r *rand.Rand, file string) string {
