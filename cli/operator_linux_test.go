@@ -112,6 +112,8 @@ func (o *operator) take(s steps.Step) ending {
 	switch s.Kind {
 	case steps.CreateTopic:
 		return limit("it creates no topic")
+	case steps.StartController:
+		return limit("it starts no controller without its broker")
 	case steps.KeepStopped:
 		if !o.hasStarted && !s.IfDown {
 			o.cluster.Kill(s.Brokers...)
