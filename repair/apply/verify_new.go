@@ -72,7 +72,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 			return true
 		}
 		// The plan may leave the high watermark as evidence. In the input, the finding about the tail stood for this one.
-		declaresShortLog := a.Committed != nil || a.Kind == plan.CutTail || a.HasEffect(plan.ProofRemoved)
+		isPastEnd := func(e plan.Effect) bool { return e.Kind == plan.ProofRemoved && e.To > f.At.From }
+		declaresShortLog := a.Committed != nil || a.Kind == plan.CutTail || slices.ContainsFunc(a.Effects, isPastEnd)
 		if f.Code == finding.ReplicaFarBehindOwnHW && declaresShortLog {
 			return true
 		}
