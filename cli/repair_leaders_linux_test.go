@@ -340,16 +340,21 @@ func TestAllBatchesComeFromOneProcess(t *testing.T) {
 
 // TestRandomDamageGetsItsOldBytesOrNoPatch also requires that no patch fails its verification.
 func TestRandomDamageGetsItsOldBytesOrNoPatch(t *testing.T) {
-	for _, seed := range sweep.Seeds(t, 0, fixture.Size(6, 60)) {
+	const cutBetweenTwoBatches = 914999
+	for _, seed := range append(sweep.Seeds(t, 0, fixture.Size(6, 60)), cutBetweenTwoBatches) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			b := newLedBroker(t, []string{stoppedBroker, killedBroker}[seed%2])
 			partition := []string{"orders-0", "payments-1", "clicks-2", "users-0", "__transaction_state-2"}[r.IntN(5)]
 			active := filepath.Base(lists.Last(glob(t, b.leader.Dir, partition+"/*.log")))
 			old := b.sealedLog(partition, active)
+			wasCut := false
 			for range 1 + r.IntN(2) {
 				files := glob(t, b.dir, partition+"/*.log")
-				t.Log(damageAtRandom(t, r, files[r.IntN(len(files))]))
+				file := files[r.IntN(len(files))]
+				size := len(contentOf(file))
+				t.Log(damageAtRandom(t, r, file))
+				wasCut = wasCut || len(contentOf(file)) < size
 			}
 			_, text := b.run("repair --yes")
 			t.Log(text)
@@ -357,7 +362,12 @@ func TestRandomDamageGetsItsOldBytesOrNoPatch(t *testing.T) {
 			case strings.Contains(text, "could not be applied"), strings.Contains(text, "does not match the plan"):
 				t.Error("the planner and the verification disagree")
 			case strings.Contains(text, "the running leader;") && !strings.Contains(text, "lost its end"):
-				b.requireOldBytes(append(b.splitFiles(partition), active)...)
+				split := b.splitFiles(partition)
+				if len(split) > 0 && !wasCut {
+					t.Errorf("no segment was cut, but the repair has split one: %q", split)
+				}
+				b.requireOldBytes(append(split, active)...)
+				b.requireNoFindingOn(split)
 				if b.sealedLog(partition, active) != old {
 					t.Error("the sealed segments have other bytes than before the damage")
 				}
@@ -390,6 +400,24 @@ func (b *ledBroker) splitFiles(partition string) (names []string) {
 		}
 	}
 	return names
+}
+
+// requireNoFindingOn checks files that have no old bytes to be compared with.
+func (b *ledBroker) requireNoFindingOn(names []string) {
+	if len(names) == 0 {
+		return
+	}
+	_, out, _ := kafsck("check", "--json", b.dir)
+	all := lines(b.t, out)
+	if len(all) == 0 || lists.Last(all)["type"] != "summary" {
+		b.t.Fatalf("the check has not ended:\n%s", out)
+	}
+	for _, l := range all {
+		isNamed := func(name string) bool { return strings.Contains(fmt.Sprint(l), strings.TrimPrefix(name, "/")) }
+		if l["type"] == "finding" && slices.ContainsFunc(names, isNamed) {
+			b.t.Errorf("a file of the split segment has a finding: %v", l)
+		}
+	}
 }
 
 func damageAtRandom(t *testing.T, r *rand.Rand, file string) string {
