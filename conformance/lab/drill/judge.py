@@ -27,6 +27,7 @@ from .statements import (
     stated_duplicates,
     stated_group,
     stated_skips,
+    stated_unproved,
 )
 
 COMPACTED = ("state-", "__")
@@ -399,6 +400,11 @@ class Judge:
             return any(row["offset"] < end and (start <= row["offset"] or row["id"] in without_commit) for start, end in ranges[partition_of(row)])
 
         unreported = [row for row in gone if not is_reported(row)]
+        if operator.evidence.incident:  # a commit can be lost without a trace, so its records can only be called unproved
+            stated = stated_unproved(operator.desk / operator.evidence.incident, operator.seen)
+            unproved = [row for row in unreported if row["id"] in without_commit and (partition_of(row), row["offset"]) in stated]
+            unreported = [row for row in unreported if row not in unproved]
+            self.doubted |= bool(unproved)
         if unreported and self.is_called_not_known(operator, "mayHaveLostMore"):
             self.doubted = True
             unreported = [row for row in unreported if row["id"] in self.held]

@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
-from workload import Row, partition_of
+from workload import Row, partition_of, read_rows
 
 Ranges = dict[str, list[tuple[float, float]]]
 
@@ -85,6 +85,14 @@ def reported_ranges(printed: list[Row]) -> Ranges:
             for part in row["parts"]:
                 add(part["partition"], part["from"], None if part["mayLack"] else part["to"])
     return ranges
+
+
+def stated_unproved(folder: Path, printed: list[Row]) -> set[tuple[str, int]]:
+    """Return the partition and offset of each record that was exported because the closing check cannot prove its commit."""
+    if not last_closing(printed).get("unprovedTransactions"):
+        return set()
+    rows = (row for path in folder.glob("unproved*.jsonl") for row in read_rows(path))
+    return {(row["partition"], row["offset"]) for row in rows if row["type"] == "record"}
 
 
 def claimed_losses(printed: list[Row], deleted: str | None) -> Iterator[str]:
