@@ -351,10 +351,9 @@ func TestRandomDamageGetsItsOldBytesOrNoPatch(t *testing.T) {
 			wasCut := false
 			for range 1 + r.IntN(2) {
 				files := glob(t, b.dir, partition+"/*.log")
-				file := files[r.IntN(len(files))]
-				size := len(contentOf(file))
-				t.Log(damageAtRandom(t, r, file))
-				wasCut = wasCut || len(contentOf(file)) < size
+				if damageAtRandom(t, r, files[r.IntN(len(files))]) {
+					wasCut = true
+				}
 			}
 			_, text := b.run("repair --yes")
 			t.Log(text)
@@ -420,7 +419,7 @@ func (b *ledBroker) requireNoFindingOn(names []string) {
 	}
 }
 
-func damageAtRandom(t *testing.T, r *rand.Rand, file string) string {
+func damageAtRandom(t *testing.T, r *rand.Rand, file string) (wasCut bool) {
 	size := len(contentOf(file))
 	at := r.IntN(size + 1)
 	kind := r.IntN(6)
@@ -428,6 +427,7 @@ func damageAtRandom(t *testing.T, r *rand.Rand, file string) string {
 		switch {
 		case at == size:
 		case kind == 0:
+			wasCut = true
 			return data[:at]
 		case kind == 1:
 			clear(data[at:min(at+r.IntN(2000), size)])
@@ -438,5 +438,6 @@ func damageAtRandom(t *testing.T, r *rand.Rand, file string) string {
 		}
 		return data
 	})
-	return fmt.Sprint(filepath.Base(file), " at ", at, " of kind ", kind)
+	t.Log(filepath.Base(file), "at", at, "of kind", kind)
+	return wasCut
 }
