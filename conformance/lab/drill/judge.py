@@ -383,6 +383,23 @@ class Judge:
                     break
         self.object("partitions have replicas that differ", diverged)
 
+    def without_doubted(self, operator: Operator, unreported: list[Row], without_commit: set[str]) -> list[Row]:
+        """Leaves out the lost records for which kafsck has stated a doubt, and notes that doubt."""
+        if operator.evidence.incident:  # a commit can be lost without a trace, so its records can only be called unproved
+            stated = stated_unproved(operator.desk / operator.evidence.incident, operator.seen)
+            unproved = [row for row in unreported if row["id"] in without_commit and (partition_of(row), row["offset"]) in stated]
+            unreported = [row for row in unreported if row not in unproved]
+            self.doubted |= bool(unproved)
+        if unreported and self.is_called_not_known(operator, "mayHaveLostMore"):
+            self.doubted = True
+            unreported = [row for row in unreported if row["id"] in self.held]
+        if unseen := last_closing(operator.seen).get("unseen"):
+            topics = self.draw.topics if "deadBrokers" in unseen else unseen["topics"]
+            untraced = [row for row in unreported if row["topic"] in topics and row["id"] not in self.held]
+            unreported = [row for row in unreported if row not in untraced]
+            self.weigh_doubt(bool(untraced))
+        return unreported
+
     def check_reports(self, operator: Operator, final: list[Row]) -> None:
         """What is gone must have been reported. The last verdict must not report a loss or damage that does not exist."""
         readable = {row["id"] for row in final}
@@ -399,20 +416,7 @@ class Judge:
             """Of a record that a disk held without its commit, only the marker is lost, which came after it."""
             return any(row["offset"] < end and (start <= row["offset"] or row["id"] in without_commit) for start, end in ranges[partition_of(row)])
 
-        unreported = [row for row in gone if not is_reported(row)]
-        if operator.evidence.incident:  # a commit can be lost without a trace, so its records can only be called unproved
-            stated = stated_unproved(operator.desk / operator.evidence.incident, operator.seen)
-            unproved = [row for row in unreported if row["id"] in without_commit and (partition_of(row), row["offset"]) in stated]
-            unreported = [row for row in unreported if row not in unproved]
-            self.doubted |= bool(unproved)
-        if unreported and self.is_called_not_known(operator, "mayHaveLostMore"):
-            self.doubted = True
-            unreported = [row for row in unreported if row["id"] in self.held]
-        if unseen := last_closing(operator.seen).get("unseen"):
-            topics = self.draw.topics if "deadBrokers" in unseen else unseen["topics"]
-            untraced = [row for row in unreported if row["topic"] in topics and row["id"] not in self.held]
-            unreported = [row for row in unreported if row not in untraced]
-            self.weigh_doubt(bool(untraced))
+        unreported = self.without_doubted(operator, [row for row in gone if not is_reported(row)], without_commit)
         self.object("lost records are in no reported range", map(place, unreported))
         self.figures |= {"on-no-disk": sum(row["id"] not in self.held for row in gone), "commit-on-no-disk": len(without_commit)}
         last = next((line for line in lines if line["type"] == "verdict"), {"class": "missing", "headline": output[-200:]})
