@@ -100,6 +100,9 @@ func startAt(ctx context.Context, src Source, offset int64) (walk.Start, error) 
 	defer finder.Close()
 	finder.Flushed = 0
 	b, found := finder.AtOrBefore(offset)
+	if found && b.LastOffset() > offset && b.Position > 0 { // the walk needs this batch, and so the one before it too
+		b, found = finder.AtOrBefore(b.BaseOffset - 1)
+	}
 	if !found {
 		around, err := logseek.Log{Segments: src.Segments}.Seek(ctx, logseek.Offset.At(offset), nil)
 		if err != nil {
