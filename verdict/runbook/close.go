@@ -161,6 +161,9 @@ func (r *runbook) close() {
 	case !hasEarlierEvidence && r.Case.Truncated > 0:
 		// A broker has restarted, and prestart has kept what it truncated. Only the leaders' logs, which the inputs lack,
 		// show which of those records must be saved.
+	case !hasEarlierEvidence && r.abortsHanging():
+		// These inputs would show the transaction as hanging again.
+		r.closeOnNewInputs("")
 	case !hasEarlierEvidence:
 		// The cluster was running again before the first evidence was taken, and nothing is left to send.
 		r.addClosingCheck(r.Again)

@@ -2,6 +2,7 @@ package runbook
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -70,6 +71,28 @@ func TestAFailedClosingCheckWaitsForAFollowersTruncation(t *testing.T) {
 		r.close()
 		if got := r.list[0].Kind; got != want {
 			t.Errorf("if a truncation is awaited: %v, the first step is %s, want %s", awaitsTruncation, got, want)
+		}
+	}
+}
+
+func TestTheClosingCheckAfterAnAbortTakesNewCopies(t *testing.T) {
+	const onOld, onNew = "kafsck --known known.jsonl copies", "kafsck --before copies --known known.jsonl NEW-COPIES"
+	for _, c := range []struct {
+		name  string
+		state func(*verdict.Restart)
+		want  string
+	}{
+		{"a finding", func(x *verdict.Restart) { x.Unrepaired = []finding.Finding{{Code: finding.HangingTransaction}} }, onNew},
+		{"a lost marker", func(x *verdict.Restart) { x.Hanging = make([]verdict.Hanging, 1) }, onNew},
+		{"only a doubt", func(*verdict.Restart) {}, onOld},
+	} {
+		r := newRunbook(State{Case: new(verdict.Case), Commands: Commands{Paths: []string{"copies"}, Again: OnPaths("copies"), Out: filepath.Clean}})
+		r.restart.Dead = []int32{1}
+		c.state(r.restart)
+		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions.")
+		r.close()
+		if !slices.ContainsFunc(r.list, func(s steps.Step) bool { return s.Command == c.want }) {
+			t.Errorf("after %s, no step runs %s: %+v", c.name, c.want, r.list)
 		}
 	}
 }

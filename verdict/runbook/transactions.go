@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/broker/kafkacmd"
+	"kafsck/incident/finding"
 	"kafsck/internal/steps"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -111,6 +112,12 @@ func abortSteps(open []plan.CrashTxn, v broker.Version, txns string) (list steps
 		}
 	}
 	return list
+}
+
+// abortsHanging reports whether a step ends a transaction that the inputs prove to hang.
+func (r *runbook) abortsHanging() bool {
+	isHanging := func(f finding.Finding) bool { return f.Code == finding.HangingTransaction }
+	return r.list.Has(steps.Abort) && (len(r.restart.Hanging) > 0 || slices.ContainsFunc(r.restart.Unrepaired, isHanging))
 }
 
 // abortSavedCommits ends the committed transactions that hang, once an export has their records. kafsck-restore does that by
