@@ -25,11 +25,14 @@ type Described struct {
 	Summarized       []Span
 	Transactional    bool
 	TransactionsFrom int64
+	// HasGaps is set if offsets are missing anywhere in the log, between batches or inside one.
+	HasGaps bool
 }
 
 // Described returns that for a log from a bundle. For a log on disk, it assumes a bundle without any transactions.
 func (l *Log) Described() *Described {
 	d := &Described{Lineage: l.Lineage, Transactional: l.HasTransactions(), TransactionsFrom: l.LogEndOffset}
+	d.HasGaps = l.Sparse || l.Anomalies.Any(IsGap)
 	if l.collected != nil {
 		for _, s := range l.collected.stretches {
 			if s.Detail == bundle.Summary && !isUnread(&s) {

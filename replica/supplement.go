@@ -25,9 +25,10 @@ type Supplement struct {
 	transactional bool // a batch that was written belongs to a transaction
 }
 
-// NewSupplement returns an empty supplement for a source that has a segment.
-func (c *Collector) NewSupplement(ctx context.Context, src Source, progress Progress) *Supplement {
-	l := &Log{Source: src, dense: true, opt: Options{Reread: progress}}
+// NewSupplement returns an empty supplement for a source that has a segment. first is nil if no bundle of it is at hand.
+func (c *Collector) NewSupplement(ctx context.Context, src Source, first *Described, progress Progress) *Supplement {
+	// A supplement reads too little to see the gaps that decide whether the last batch has a wrong offset.
+	l := &Log{Source: src, dense: first == nil || !first.HasGaps, opt: Options{Reread: progress}}
 	l.readSmallFiles()
 	return &Supplement{collector: c, ctx: ctx, log: l}
 }

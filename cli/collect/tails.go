@@ -49,7 +49,7 @@ func (x *collection) saveSupplement(j *job, facts *bundle.Facts, sources []repli
 		if len(src.Segments) == 0 {
 			continue
 		}
-		s := x.collector(src).NewSupplement(x.ctx, src, progress)
+		s := x.collector(src).NewSupplement(x.ctx, src, j.described(src.State), progress)
 		if err := s.AddRanges(j.ranges); err != nil {
 			return err
 		}
@@ -67,25 +67,33 @@ func (x *collection) saveSupplement(j *job, facts *bundle.Facts, sources []repli
 	return nil
 }
 
+// described returns what the first bundle says about one of the directory's logs, or nil if no request comes from it.
+func (j *job) described(state replica.State) *replica.Described {
+	for _, r := range j.requests {
+		if r.State == state {
+			return r.First
+		}
+	}
+	return nil
+}
+
 // addTransactions writes the requested transactions of one of the directory's logs.
 func (j *job) addTransactions(s *replica.Supplement, state replica.State) error {
-	var first *replica.Described
 	var cuts []int64
 	since := int64(math.MaxInt64)
 	for _, r := range j.requests {
 		if r.State != state || !r.Cut && !r.Markers {
 			continue
 		}
-		first = r.First
 		since = min(since, r.From)
 		if r.Cut {
 			cuts = append(cuts, r.From)
 		}
 	}
-	if first == nil {
+	if since == math.MaxInt64 {
 		return nil
 	}
-	return s.AddTransactions(first, since, cuts)
+	return s.AddTransactions(j.described(state), since, cuts)
 }
 
 // recordsNotIn returns the offsets of the requested records that the first bundle showed, and that were not found.
