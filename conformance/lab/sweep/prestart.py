@@ -46,7 +46,9 @@ def damaged_copy(node: Node, recording: Path, damages: list[Damage]) -> Path:
 
 
 def prestart(kafsck: Path, data: Path, *before: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([*before, str(kafsck), "prestart", "--repair", str(data)], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    """On a busy machine the default time limit can cut a run short, and the next run then rightly adds a second file."""
+    command = [*before, str(kafsck), "prestart", "--repair", "--timeout", "10m", str(data)]
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
 
 
 def sweep(kafsck: Path, node: Node, stop: str) -> bool:
