@@ -9,7 +9,7 @@ import (
 )
 
 var testVerbs = Verbs{
-	"":            {statement.Broker: true, statement.Topic: true, statement.Partition: true, statement.Quick: true, statement.Down: true},
+	"":            {statement.Broker: true, statement.Topic: true, statement.Partition: true, statement.Quick: true, statement.Down: true, statement.Running: true, statement.Stopped: true},
 	"export":      {statement.Topic: true, statement.Partition: true, statement.Quick: true},
 	"repair":      {statement.Broker: true, statement.Quick: true},
 	"repair plan": {statement.Broker: true, statement.Topic: true, statement.Quick: true, statement.Manifest: true},
@@ -35,6 +35,9 @@ func TestCommand(t *testing.T) {
 		{"nor is one that the verb lacks", "topic:a down:1", "export", "--lost", "kafsck export --lost --topic a copies"},
 		{"a partition replaces the filters", "topic:a partition:3", "", "--partition b-0", "kafsck --partition b-0 copies"},
 		{"a broker is named once", "down:1 down:3", "", "--down 1,2", "kafsck --down 1,2 --down 3 copies"},
+		{"a broker that a step has stopped no longer runs", "running:1 running:2 running:3", "", "--down 2", "kafsck --down 2 --running 1,3 copies"},
+		{"nor does any once all are stopped", "running:1 running:2", "", "--stopped", "kafsck --stopped copies"},
+		{"a broker that runs is not down", "down:1 down:2", "", "--running 2", "kafsck --running 2 --down 1 copies"},
 		{"a full export is never quick", "quick:true", "export", "", "kafsck export copies"},
 		{"the verb may go on in the extra words", "topic:a", "repair", "plan", "kafsck repair plan --topic a copies"},
 		{"an adoption reads everything", "topic:a quick:true", "repair", "plan --adopt a", "kafsck repair plan --adopt a copies"},

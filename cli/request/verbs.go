@@ -62,25 +62,37 @@ func (v Verbs) takes(verb string, flag statement.Flag, p Purpose) bool {
 // Carried returns the statements that a verb takes, and that the words in extra neither have nor replace. A --partition
 // in extra replaces all filters, and a --topic replaces the topic filter.
 func (v Verbs) Carried(list statement.List, verb string, extra []string) statement.List {
-	isGiven := among(extra)
-	isReplaced := func(s statement.Statement) bool {
-		form := s.Flag.Row().Form
-		switch {
-		case s.Flag == statement.Topic, s.Flag == statement.Partition:
-			return isGiven(string(s.Flag)) || isGiven(string(statement.Partition))
-		case form == statement.One, form == statement.Switch:
-			return isGiven(string(s.Flag))
+	isGiven, newer := among(extra), statementsIn(extra)
+	isReplaced := func(old statement.Statement) bool {
+		if old.Flag == statement.Topic || old.Flag == statement.Partition {
+			return isGiven(string(old.Flag)) || isGiven(string(statement.Partition))
 		}
-		for i := 1; i < len(extra); i++ {
-			hasValue := extra[i] == s.Value || (form == statement.BrokerIDs && slices.Contains(parse.List(extra[i]), s.Value))
-			if extra[i-1] == "--"+string(s.Flag) && hasValue {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(newer, func(s statement.Statement) bool { return s.Replaces(old) })
 	}
 	purpose := PurposeOf(isGiven)
 	return list.Where(func(s statement.Statement) bool { return v.takes(verb, s.Flag, purpose) && !isReplaced(s) })
+}
+
+// statementsIn returns the statements that the words of a suggested command make.
+func statementsIn(words []string) (list statement.List) {
+	for i, word := range words {
+		name, isFlag := strings.CutPrefix(word, "--")
+		if !isFlag {
+			continue
+		}
+		flag := statement.Flag(name)
+		values := words[i+1 : min(i+2, len(words))]
+		switch flag.Row().Form {
+		case statement.Switch:
+			values = []string{statement.On}
+		case statement.BrokerIDs:
+			values = parse.List(strings.Join(values, ""))
+		}
+		for _, value := range values {
+			list = append(list, statement.Statement{Flag: flag, Value: value})
+		}
+	}
+	return list
 }
 
 // among returns a function that reports whether some words have a flag.
