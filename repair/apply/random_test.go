@@ -33,7 +33,9 @@ func TestRepairOfRandomDamage(t *testing.T) {
 	recordings := []string{"P1", "R3", "T1", "C1", "C1t", "B1", "R3s"}
 	// This seed cuts two segments of one log, and makes the high watermark above its end malformed.
 	const shortLogWithTwoCuts = 845219
-	for _, seed := range append(sweep.Seeds(t, 1, count), shortLogWithTwoCuts) {
+	// This one leaves an intact batch that begins inside the claimed length of an overwritten one.
+	const batchInsideDamage = 80454
+	for _, seed := range append(sweep.Seeds(t, 1, count), shortLogWithTwoCuts, batchInsideDamage) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))

@@ -65,13 +65,14 @@ func (x *run) verifyBounds(ctx context.Context, in *plan.PlanInput, from int64, 
 	}
 	defer f.Close()
 	positions := slices.Sorted(maps.Keys(wanted))
-	for len(positions) > 0 && lengthsLead(f, from, positions[0]) {
+	for reached := from; len(positions) > 0 && lengthsLead(f, reached, positions[0]); {
 		delete(wanted, positions[0])
-		from, positions = positions[0], positions[1:]
+		reached, positions = positions[0], positions[1:]
 	}
 	if len(positions) == 0 {
 		return nil
 	}
+	// The walk begins where the planner's did, because the offsets before the damage decide which batches in it are real.
 	err = walkFrames(ctx, f, from, in.Size, func(f *segment.Frame) error {
 		if f.Kind == segment.Embedded {
 			return nil
