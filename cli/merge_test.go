@@ -87,6 +87,13 @@ func TestMergeKeepsCorrectedEpochs(t *testing.T) {
 	requireSameAsOneRun(t, 2, fixture.Unpack(t, "cases/BR-05a"))
 }
 
+func TestMergeKnowsWhichCopiesAreHot(t *testing.T) {
+	t.Parallel()
+	if text := requireSameAsOneRun(t, 2, fixture.Unpack(t, "hot-copies/during-cleaning")); !strings.Contains(text, "that its copy lacks?") {
+		t.Errorf("nothing asks about the copy of the running broker:\n%s", text)
+	}
+}
+
 func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 	names := []string{"unclean-election", "static-unclean"}
 	if fixture.Exhaustive() {

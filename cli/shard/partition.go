@@ -57,6 +57,7 @@ func savePartition(p *model.Partition, clusters []*model.Cluster, typed func(str
 	}
 	for _, c := range p.Copies {
 		x := savedCopy{Copy: *c}
+		x.Copy.WasHot = c.Hot()
 		x.Copy.Err, x.Copy.Disk, x.Copy.Override, x.Copy.Shared = nil, nil, nil, nil
 		if c.Err != nil {
 			x.Err = c.Err.Error()

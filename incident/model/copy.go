@@ -87,7 +87,9 @@ type Copy struct {
 	Unrelated []int
 
 	Disk *Disk
-	End  LogEnd
+	// WasHot has the result of Hot in a shard, which stores no Disk.
+	WasHot bool `cbor:",omitempty"`
+	End    LogEnd
 	// Override, if not nil, supplies the batches and records instead of Log.
 	Override diff.Content
 	// Shared caches the results of comparisons between the copies of the partition. It may be nil.

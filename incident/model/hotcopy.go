@@ -87,7 +87,7 @@ func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {
 }
 
 // Hot reports whether the files of the copy may have been read at different moments.
-func (c *Copy) Hot() bool { return c.Disk != nil && c.Disk.Window.Hot() }
+func (c *Copy) Hot() bool { return c.WasHot || (c.Disk != nil && c.Disk.Window.Hot()) }
 
 // SeemsHot is Hot, and also covers a partition's folder that was copied without the other files of its broker. The only
 // sign of running brokers is then that the replicas have one history, and end at different offsets.
