@@ -65,6 +65,11 @@ func requireNoAllClear(t *testing.T, args ...string) {
 	}
 }
 
+func TestZooKeeperAloneGivesNoAllClear(t *testing.T) {
+	t.Parallel()
+	requireNoAllClear(t, "check", filepath.Join(fixture.Unpack(t, "drills/zookeeper-hot"), "zookeeper"))
+}
+
 // TestOmissionsGiveNoAllClear: a verb that reports a fault of a recording does not deny it once something is left out.
 // Other tests hold the answers on the complete recordings against their truth.
 func TestOmissionsGiveNoAllClear(t *testing.T) {

@@ -59,7 +59,10 @@ func (v *Coverage) LacksReplicas() bool {
 // MayLackInputs reports whether the selected partitions may have logs that were not read. Without metadata, nothing
 // shows that a broker is absent.
 func (v *Coverage) MayLackInputs() bool {
-	return len(v.Seen.Absent)+v.Seen.InPart+v.Omitted.Absent > 0 || v.Seen.WithoutMetadata || v.Omitted.Prestart
+	hasOnlyZooKeeper := v.History != nil && v.History.ZooKeeperOnly
+	lacksBrokers := len(v.Seen.Absent) > 0 || v.Seen.WithoutMetadata || hasOnlyZooKeeper
+	lacksLogs := v.Seen.InPart+v.Omitted.Absent > 0 || v.Omitted.Prestart
+	return lacksBrokers || lacksLogs
 }
 
 // Claim limits a statement that the logs have no fault of some kind.
