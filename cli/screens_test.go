@@ -62,8 +62,7 @@ var knownRepeats = []string{
 
 func TestNoAdviceStandsMoreThanTwice(t *testing.T) {
 	t.Parallel()
-	all := slices.DeleteFunc(fixture.All(t), func(name string) bool { return name == "kafka-dumps" }) // it has no log directory
-	for _, name := range sweep.Cases([]string{"one-broker", "short-power-cut"}, all, 4) {
+	for _, name := range sweep.Cases([]string{"one-broker", "short-power-cut"}, fixture.All(t), 4) {
 		t.Run(name, func(t *testing.T) {
 			for _, dir := range recordedNodes(t, fixture.Unpack(t, name)) {
 				for _, verb := range [][]string{{"verdict"}, {"repair", "plan"}} {

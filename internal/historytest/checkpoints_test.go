@@ -17,7 +17,7 @@ const faultsOfAnInput = 6
 
 func TestOneDamagedCheckpoint(t *testing.T) {
 	usual := map[string]string{"missed": cleanerFile, "purged": logStartsFile, "unshared-deletions": logStartsFile}
-	hasNoDisks := func(name string) bool { return strings.HasPrefix(name, "release") || name == "kafka-dumps" }
+	hasNoDisks := func(name string) bool { return strings.HasPrefix(name, "release") }
 	recordings := slices.DeleteFunc(fixture.All(t), hasNoDisks)
 	for _, name := range sweep.Cases([]string{"missed", "purged", "unshared-deletions"}, recordings, 12) {
 		t.Run(name, func(t *testing.T) {
