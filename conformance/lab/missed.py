@@ -36,7 +36,8 @@ SERVER = {
     "transaction.state.log.min.isr": 1,
 }
 # With the old protocol, the cleaner keeps the last batch of a producer that has not expired, and with it the marker.
-EARLY_EXPIRY = {"producer.id.expiration.ms": 3000, "producer.id.expiration.check.interval.ms": 500}
+# kafsck takes a snapshot for wrong if it lacks a producer that has been idle for less than 5 seconds.
+EARLY_EXPIRY = {"producer.id.expiration.ms": 6000, "producer.id.expiration.check.interval.ms": 500}
 TOOLS = {
     "kafka-leader-election.sh": "org.apache.kafka.tools.LeaderElectionCommand",
     "kafka-reassign-partitions.sh": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
