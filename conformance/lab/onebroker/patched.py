@@ -46,6 +46,8 @@ class Trial:
             for turn in range(20):
                 outcome = ("commit", "abort", "")[turn % 3]
                 self.lab.produce(self.topic, f"{turn}.", 12, group=2, size=120, pad="random", codec=CODECS[turn % 5], transaction=outcome)
+            # A new producer waits until the last transaction is complete. Otherwise the next coordinator could repeat its marker.
+            self.lab.produce(self.topic, "", 0, transaction="commit")
         assert len(segments(self.log)) >= 4
         self.stop()
 
