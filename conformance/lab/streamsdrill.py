@@ -57,6 +57,13 @@ KNOWN_DELETION = "the closing check counts records as missing that Kafka Streams
 KNOWN_FOLLOWER = "Kafka missed the divergence of a repartition topic, and marked the follower as failed"
 
 
+def restored_before(position: Row) -> int:
+    """Count the restored records that a running application had committed when the restore read its position."""
+    start, end = position.get("restored", (0, 0))
+    count: int = min(position["after"], end) - start
+    return max(count, 0)
+
+
 def was_deleted(missing: Row, server_log: str) -> bool:
     """Report whether a client had deleted a range of the closing check before its broker went down, as that broker has logged it."""
     first_run = server_log.split(STARTED)[1]
@@ -131,7 +138,8 @@ class Owner(Operator):
             raise Wrong(f"{'a refusal' if code == REFUSED else f'exit code {code}'} from {chosen}")
         ends = {partition_of(state): state["end"] for state in self.lab.retry("states", offsets=True)["partitions"]}
         for name in READERS:
-            ahead = sum(ends[partition_of(at)] - max(at["after"], 0) for at in stated_group(name, self.desk)["positions"])
+            positions = stated_group(name, self.desk)["positions"]
+            ahead = sum(ends[partition_of(at)] - max(at["after"], 0) + restored_before(at) for at in positions)
             self.ahead[name] = max(self.ahead[name], ahead)
         for name in STREAMS:
             if "Delete its local state" in self.lines.get(name, ""):
@@ -253,7 +261,8 @@ class Drill:
         apps = self.applications
         logs = apps.read("clicks", "profiles", "lines")
         readable = Counter(value for _, value in logs["clicks"])
-        written = Counter(set(readable) | set(apps.acknowledged))
+        # A consumer can read a click whose acknowledgement never reaches the producer.
+        written = Counter({*readable, *apps.acknowledged, *apps.billed})
         lines = Counter(value for _, value in logs["lines"])
         profiles = dict(logs["profiles"])
         stale = sum(int(profiles.get(key, -1)) < int(value) for key, value in apps.profiles.items())
