@@ -36,6 +36,8 @@ type account struct {
 	replaced map[uint64]bool
 	// lastSequences has that of each producer in the lacks. It shows the retries of records that the cleaner has removed from those.
 	lastSequences map[producer]int32
+	// hiddenBatches are the committed batches that the new log has without their COMMIT marker.
+	hiddenBatches map[sentBatch]bool
 	cursor        cursor
 	newTimes      *newTimes // nil until they are needed
 	// matched are the offsets of the new log that account for a record already.
@@ -84,6 +86,7 @@ func (a *account) run() {
 	a.countCleaned(reported)
 	if a.leader != nil {
 		a.addHidden(sources)
+		a.noteHiddenBatches()
 		a.findOpen(sources)
 		a.findSkips()
 		a.findUndone()

@@ -248,6 +248,23 @@ func TestTransactions(t *testing.T) {
 	})
 }
 
+// The new leader wrote the batch first, and the old one got its retry and the COMMIT marker. u-0 proves the commit.
+func TestARetryOfAHiddenBatchCountsOnce(t *testing.T) {
+	const (
+		elections = "create 2,1\nleader 1 isr=1\nleader 2 isr=2\n"
+		write     = "batch key=a value=1 ts=100 pid=7 pepoch=0 seq=0 txn"
+		begun     = elections + "replica 2 e0:0..5\n" + write + "\n"
+		proof     = "topic u-0 ; segment 0\n" + write + "\nmarker commit pid=7 pepoch=1\n"
+		first     = begun + proof + "replica 1 e0:0..5\n" + write + " epoch=1\nmarker commit pid=7 pepoch=1 epoch=1 ; epochs 0:0 1:5 ; hw 7\n" + proof
+		aborted   = begun + "marker abort pid=7 pepoch=2 epoch=2 ; epochs 0:0 2:6\n"
+		receipt   = `"ranges":[{"from":5,"to":6,"epochs":[0],"grade":"yes","saved":"all","complete":true,"outcomes":{"restored":1},"offsets":[[5,7,1]]}]`
+	)
+	checkRows(t, []row{
+		{"before the restore", first, aborted + proof, "", "1 missing, gap 5..6 yes, hidden"},
+		{"after it", first, aborted + "batch key=a value=1 ts=100 epoch=2\n" + proof, receipt, "1 restored, passes"},
+	})
+}
+
 func TestAnAcceptedLossPasses(t *testing.T) {
 	for _, x := range []struct {
 		below int64

@@ -55,7 +55,7 @@ func (a *account) settle(x *lack) {
 		isDense := isEntire && int64(b.Records) == to-from
 		isRestored := proof >= inOtherTopic && end == to
 		switch {
-		case !x.concerns(&b):
+		case !x.concerns(&b), a.repeatsHidden(x, &b):
 		case b.Summary:
 			a.settleOffsets(x, from, to, false)
 		case isUnclaimed && isEntire && to <= x.expiredBelow:
