@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/block"
+	"kafsck/replica/counterpart"
 	"kafsck/verdict/keep"
 )
 
@@ -36,8 +37,8 @@ type account struct {
 	replaced map[uint64]bool
 	// lastSequences has that of each producer in the lacks. It shows the retries of records that the cleaner has removed from those.
 	lastSequences map[producer]int32
-	// hiddenBatches are the committed batches that the new log has without their COMMIT marker.
-	hiddenBatches map[sentBatch]bool
+	// hiddenBatches are indexed by the number of their first record.
+	hiddenBatches map[counterpart.Number][]hiddenBatch
 	cursor        cursor
 	newTimes      *newTimes // nil until they are needed
 	// matched are the offsets of the new log that account for a record already.
@@ -86,7 +87,6 @@ func (a *account) run() {
 	a.countCleaned(reported)
 	if a.leader != nil {
 		a.addHidden(sources)
-		a.noteHiddenBatches()
 		a.findOpen(sources)
 		a.findSkips()
 		a.findUndone()
@@ -106,6 +106,10 @@ func (a *account) run() {
 }
 
 func (a *account) settleAll(lacks []*lack) {
+	if len(lacks) == 0 {
+		return
+	}
+	a.findHiddenBatches()
 	for _, x := range lacks {
 		a.settle(x)
 	}

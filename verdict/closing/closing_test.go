@@ -252,17 +252,24 @@ func TestTransactions(t *testing.T) {
 func TestARetryOfAHiddenBatchCountsOnce(t *testing.T) {
 	const (
 		elections = "create 2,1\nleader 1 isr=1\nleader 2 isr=2\n"
-		write     = "batch key=a value=1 ts=100 pid=7 pepoch=0 seq=0 txn"
-		begun     = elections + "replica 2 e0:0..5\n" + write + "\n"
-		proof     = "topic u-0 ; segment 0\n" + write + "\nmarker commit pid=7 pepoch=1\n"
-		first     = begun + proof + "replica 1 e0:0..5\n" + write + " epoch=1\nmarker commit pid=7 pepoch=1 epoch=1 ; epochs 0:0 1:5 ; hw 7\n" + proof
-		aborted   = begun + "marker abort pid=7 pepoch=2 epoch=2 ; epochs 0:0 2:6\n"
+		write     = "batch key=a pid=7 pepoch=0 seq=0 txn "
+		proof     = "topic u-0 ; segment 0\n" + write + "value=1 ts=100\nmarker commit pid=7 pepoch=1\n"
 		receipt   = `"ranges":[{"from":5,"to":6,"epochs":[0],"grade":"yes","saved":"all","complete":true,"outcomes":{"restored":1},"offsets":[[5,7,1]]}]`
 	)
-	checkRows(t, []row{
-		{"before the restore", first, aborted + proof, "", "1 missing, gap 5..6 yes, hidden"},
-		{"after it", first, aborted + "batch key=a value=1 ts=100 epoch=2\n" + proof, receipt, "1 restored, passes"},
-	})
+	var rows []row
+	for _, x := range []struct{ name, hidden, lost, before, after string }{
+		{"the same bytes", "value=1 ts=100", "value=1 ts=100", "1 missing, gap 5..6 yes, hidden", "1 restored, passes"},
+		{"times that the brokers have set", "value=1 appendtime=100", "value=1 appendtime=101", "1 missing, gap 5..6 yes, hidden", "1 restored, passes"},
+		{"another record with the same number", "value=1 ts=100", "value=2 ts=100", "2 missing, gap 5..6 yes, gap 5..6 yes, hidden", "1 missing, 1 restored, gap 5..6 yes"},
+	} {
+		begun := elections + "replica 2 e0:0..5\n" + write + x.hidden + "\n"
+		first := begun + proof + "replica 1 e0:0..5\n" + write + x.lost + " epoch=1\nmarker commit pid=7 pepoch=1 epoch=1 ; epochs 0:0 1:5 ; hw 7\n" + proof
+		aborted := begun + "marker abort pid=7 pepoch=2 epoch=2 ; epochs 0:0 2:6\n"
+		rows = append(rows,
+			row{x.name + ", before the restore", first, aborted + proof, "", x.before},
+			row{x.name + ", after it", first, aborted + "batch key=a epoch=2 " + x.hidden + "\n" + proof, receipt, x.after})
+	}
+	checkRows(t, rows)
 }
 
 func TestAnAcceptedLossPasses(t *testing.T) {

@@ -48,37 +48,6 @@ func (a *account) addHidden(sources []*model.Copy) {
 	}
 }
 
-// sentBatch is the same for a batch and its retries.
-type sentBatch struct {
-	producer
-	sequence int32
-	crc      uint32
-}
-
-func sentAs(b *block.Block) sentBatch {
-	return sentBatch{producer{b.ProducerID, b.ProducerEpoch}, b.BaseSequence, b.CRC}
-}
-
-// noteHiddenBatches finds the committed batches that addHidden has taken on.
-func (a *account) noteHiddenBatches() {
-	a.hiddenBatches = map[sentBatch]bool{}
-	for _, x := range a.lacks {
-		if x.gap.Producer == nil {
-			continue
-		}
-		for b := range a.blocksOf(x.Copy.Log, x.From, x.To) {
-			if !b.Summary && x.concerns(&b) && !a.isAborted(&b) {
-				a.hiddenBatches[sentAs(&b)] = true
-			}
-		}
-	}
-}
-
-// repeatsHidden reports whether a lost batch is the retry or the original of a hidden one, which a restore sends for both.
-func (a *account) repeatsHidden(x *lack, b *block.Block) bool {
-	return x.gap.Producer == nil && !b.Summary && a.hiddenBatches[sentAs(b)]
-}
-
 // addCommit notes which records before a lack the COMMIT marker of t proves. Earlier ones may have lost another marker.
 func (a *account) addCommit(x *lack, producer int64, t transaction) {
 	lineage := x.Copy.Log.Lineage
