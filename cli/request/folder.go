@@ -46,8 +46,9 @@ func (r *Request) RefuseConflicts() error {
 		return exit.Usagef("--close has to check all partitions").Hint("leave out --topic, --partition and --shard")
 	}
 	for _, id := range r.Stated.Values(statement.Running) {
-		for _, other := range []statement.Statement{{Flag: statement.Down, Value: id}, {Flag: statement.Dead, Value: id}, {Flag: statement.Stopped, Value: statement.On}} {
-			if slices.Contains(r.Stated, other) {
+		running := statement.Statement{Flag: statement.Running, Value: id}
+		for _, other := range r.Stated {
+			if other != running && other.Replaces(running) {
 				return exit.Usagef("--running and --%s contradict each other about broker %s", other.Flag, id).Hint("give only the one that was true when its files were copied")
 			}
 		}
