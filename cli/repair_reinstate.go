@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -140,7 +139,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, r *request.Request, o
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	work := s.planning()
-	opt := reinstate.Options{Kafsck: version(), Kafka: r.KafkaOrLatest(), KafkaNamed: r.NamesKafka(), Now: time.Now(),
+	opt := reinstate.Options{Kafsck: version(), Kafka: r.KafkaOrLatest(), KafkaNamed: r.NamesKafka(), Now: retentionClock(),
 		Typed: s.paths.Typed, Seen: work.seen, Hash: work.hash, Progress: work.hashed}
 	if len(own.with) > 0 {
 		earlier, err := input.Discover(a, own.with, r.Input.Brokers)
