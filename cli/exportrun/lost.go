@@ -326,10 +326,23 @@ func (x *Exporter) keepsLost(_ *export.Source, r *export.Record) bool {
 // copyWithRecords returns a copy among the inputs that has the records of a loss. If there is none, remote
 // reports whether tiered storage has them.
 func copyWithRecords(p *model.Partition, l *model.Loss, preferred ...int32) (c *model.Copy, remote bool) {
+	holders, remote := copiesOf(p, l)
+	if len(holders) == 0 {
+		return nil, remote
+	}
+	if some := lists.Filter(holders, func(c *model.Copy) bool { return c.Broker.In(preferred) }); len(some) > 0 {
+		holders = some
+	}
+	// Only one of several bundles needs to have the records.
+	at := slices.IndexFunc(holders, func(c *model.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
+	return holders[max(at, 0)], false
+}
+
+// copiesOf returns the readable copies that have the records of a loss, and whether remote storage has them.
+func copiesOf(p *model.Partition, l *model.Loss) (holders []*model.Copy, remote bool) {
 	if l.Basis != "copy" || l.From == nil || l.To == nil {
 		return nil, false
 	}
-	var holders []*model.Copy
 	for _, ref := range l.Copies {
 		if ref.State == model.RemoteState {
 			remote = true
@@ -344,13 +357,5 @@ func copyWithRecords(p *model.Partition, l *model.Loss, preferred ...int32) (c *
 			}
 		}
 	}
-	if len(holders) == 0 {
-		return nil, remote
-	}
-	if some := lists.Filter(holders, func(c *model.Copy) bool { return c.Broker.In(preferred) }); len(some) > 0 {
-		holders = some
-	}
-	// Only one of several bundles needs to have the records.
-	at := slices.IndexFunc(holders, func(c *model.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
-	return holders[max(at, 0)], false
+	return holders, remote
 }
