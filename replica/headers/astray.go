@@ -125,13 +125,14 @@ func (c *Corrector) tooHigh(floor int64, b *block.Block, following []block.Block
 	if next.Base == b.Base && next.CRC == b.CRC {
 		return false // b is duplicated, not inflated
 	}
+	onlyThisOverflows := c.OverflowsIndex(b) && !c.OverflowsIndex(&next)
 	if nextSegmentContradicts {
 		// If b follows accepted batches of its segment and the next batch continues from b, then the two
 		// segments overlap. That is a different fault.
 		firstInSegment := floor == c.Segments[b.Segment].BaseOffset
-		return next.Base >= floor && (next.Base < b.Next() || firstInSegment)
+		nextBatchAgrees := next.Base >= floor && (next.Base < b.Next() || firstInSegment)
+		return nextBatchAgrees || onlyThisOverflows
 	}
-	onlyThisOverflows := c.OverflowsIndex(b) && !c.OverflowsIndex(&next)
 	secondContradicts := len(following) > 1 && contradicts(following[1].Base)
 	return contradicts(next.Base) && (onlyThisOverflows || secondContradicts)
 }

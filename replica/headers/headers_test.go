@@ -61,13 +61,19 @@ func TestCorrect(t *testing.T) {
 }
 
 func TestFindAstray(t *testing.T) {
-	for _, c := range []struct{ bases, want []int64 }{
-		{[]int64{0, 4116, 40, 50}, []int64{4116}},
-		{[]int64{0, 4116, 40}, nil}, // either of the last two may be wrong
-		{[]int64{0, 40, 40, 50}, nil},
-		{[]int64{0, 500, 510, 520, 40, 50, 60, 70}, []int64{500, 510, 520}},
+	for _, c := range []struct{ bases, laterSegments, want []int64 }{
+		{[]int64{0, 4116, 40, 50}, nil, []int64{4116}},
+		{[]int64{0, 4116, 40}, nil, nil}, // either of the last two may be wrong
+		{[]int64{0, 40, 40, 50}, nil, nil},
+		{[]int64{0, 500, 510, 520, 40, 50, 60, 70}, nil, []int64{500, 510, 520}},
+		// The last batch is a stale copy, which shows nothing. The next segment and the limit of the index do.
+		{[]int64{0, 1 << 34, 5}, []int64{30}, []int64{1 << 34}},
+		{[]int64{0, 4116, 5}, []int64{30}, nil},
 	} {
 		corrector := Corrector{Segments: []*logdir.Segment{{}}}
+		for _, base := range c.laterSegments {
+			corrector.Segments = append(corrector.Segments, &logdir.Segment{BaseOffset: base})
+		}
 		var err error
 		corrector.Astray, err = corrector.FindAstray(t.Context(), func(yield func(block.Block, error) bool) {
 			for _, base := range c.bases {
