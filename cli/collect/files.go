@@ -87,10 +87,19 @@ var textCleaners = map[logdir.Kind]func([]byte) string{
 	logdir.KindQuorumState:       func(b []byte) string { return maskUnless(checkpoint.ParseQuorumState(b).Malformed == nil, b) },
 	logdir.KindCleanShutdown:     func(b []byte) string { return maskUnless(cleanMarker().Match(b), b) },
 	logdir.KindPartitionMetadata: func(b []byte) string { return maskUnless(false, b) },
-	logdir.KindMetaProperties:    func(b []byte) string { return maskUnless(false, b) },
+	logdir.KindMetaProperties:    cleanMetaProperties,
 }
 
 func cleanOffsets(b []byte) string { return maskUnless(checkpoint.ParseOffsets(b).Malformed == nil, b) }
+
+// cleanMetaProperties keeps the note of an unfinished repair. Without it, the repair's lines would count as damage.
+func cleanMetaProperties(b []byte) string {
+	own, added, hasNote := bytes.Cut(b, []byte(checkpoint.UnfinishedRepairNote))
+	if !hasNote {
+		return maskUnless(false, b)
+	}
+	return maskUnless(false, own) + checkpoint.UnfinishedRepairNote + maskUnless(false, added)
+}
 
 var (
 	anyLine = lazy.Regexp(`[^\r\n]+`)
