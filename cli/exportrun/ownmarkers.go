@@ -20,7 +20,14 @@ type ownMarkers struct {
 	copy *model.Copy
 	// doubtful are the transactions of the copy whose marker is not that of all their records.
 	doubtful []transactions.Transaction
+	shared   []sharedRange
 	states   map[session]visibility.TransactionState
+}
+
+// sharedRange has lost records that another fork has too, as after a retry. Only one fork's are exported.
+type sharedRange struct {
+	replica.Span
+	holders []*model.Copy
 }
 
 // session identifies the records that one transaction has written to a copy under one leader.
@@ -29,6 +36,7 @@ type session struct {
 	producerEpoch int16
 	leaderEpoch   int32
 	marker        int64 // that ends them in the copy, or -1
+	shared        int   // the index of their sharedRange, or -1
 }
 
 // withOwnMarkers returns keepsLost for sources whose states it corrects first. A lost record without a marker of its
@@ -77,7 +85,7 @@ func readOwnMarkers(ctx context.Context, p *model.Partition, c *model.Copy, sour
 	if len(starts) == 0 || !c.Log.HasTransactions() {
 		return nil
 	}
-	o := &ownMarkers{p: p, copy: c, states: map[session]visibility.TransactionState{}}
+	o := &ownMarkers{p: p, copy: c, shared: sharedRanges(p, c), states: map[session]visibility.TransactionState{}}
 	for t, err := range c.Log.TransactionsSince(ctx, slices.Min(starts)) {
 		if err != nil {
 			break // writing the records reports it
@@ -89,8 +97,19 @@ func readOwnMarkers(ctx context.Context, p *model.Partition, c *model.Copy, sour
 	return o
 }
 
+func sharedRanges(p *model.Partition, c *model.Copy) (list []sharedRange) {
+	for l := range model.Pieces(p.Losses) {
+		holders, _ := copiesOf(p, l)
+		isOtherFork := func(other *model.Copy) bool { return other.EpochAt(*l.From) != c.EpochAt(*l.From) }
+		if slices.Contains(holders, c) && slices.ContainsFunc(holders, isOtherFork) {
+			list = append(list, sharedRange{replica.Span{From: *l.From, To: *l.To}, holders})
+		}
+	}
+	return list
+}
+
 func (o *ownMarkers) stateOf(ctx context.Context, r *export.Record) visibility.TransactionState {
-	key := session{r.ProducerID, r.ProducerEpoch, r.LeaderEpoch, -1}
+	key := session{r.ProducerID, r.ProducerEpoch, r.LeaderEpoch, -1, -1}
 	state := r.State
 	if state == visibility.Committed || state == visibility.Aborted {
 		i := slices.IndexFunc(o.doubtful, func(t transactions.Transaction) bool { return ends(&t, r) })
@@ -103,16 +122,21 @@ func (o *ownMarkers) stateOf(ctx context.Context, r *export.Record) visibility.T
 	if state == visibility.Unknown {
 		return state
 	}
+	key.shared = slices.IndexFunc(o.shared, func(s sharedRange) bool { return s.From <= r.Offset && r.Offset < s.To })
 	if o.states[key] == "" {
-		o.states[key] = o.inOtherCopies(ctx, r, state)
+		o.states[key] = o.inOtherCopies(ctx, r, key.shared, state)
 	}
 	return o.states[key]
 }
 
 // inOtherCopies returns the outcome that a record's own marker has in another copy, or else fallback.
-func (o *ownMarkers) inOtherCopies(ctx context.Context, r *export.Record, fallback visibility.TransactionState) visibility.TransactionState {
+func (o *ownMarkers) inOtherCopies(ctx context.Context, r *export.Record, shared int, fallback visibility.TransactionState) visibility.TransactionState {
 	for _, c := range o.p.Copies {
-		if c == o.copy || !c.Readable() || c.Log.Epochs().At(r.Offset) != r.LeaderEpoch {
+		if c == o.copy || !c.Readable() {
+			continue
+		}
+		hasRetry := shared >= 0 && slices.Contains(o.shared[shared].holders, c)
+		if !hasRetry && c.Log.Epochs().At(r.Offset) != r.LeaderEpoch {
 			continue
 		}
 		for t, err := range c.Log.TransactionsSince(ctx, r.Offset) {

@@ -17,7 +17,9 @@ import (
 )
 
 func TestLawsOnRepeatedRecords(t *testing.T) {
-	for _, seed := range sweep.Seeds(t, 0, fixture.Size(40, 1500)) {
+	// In this one, a record and its retry are lost in two forks, and only the retry has its COMMIT marker.
+	const retryInAnotherFork = 825761
+	for _, seed := range append(sweep.Seeds(t, 0, fixture.Size(40, 1500)), retryInAnotherFork) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			c := play(int(seed))
