@@ -35,7 +35,9 @@ func TestRepairOfRandomDamage(t *testing.T) {
 	const shortLogWithTwoCuts = 845219
 	// This one leaves an intact batch that begins inside the claimed length of an overwritten one.
 	const batchInsideDamage = 80454
-	for _, seed := range append(sweep.Seeds(t, 1, count), shortLogWithTwoCuts, batchInsideDamage) {
+	// This one zeroes the batch after a duplicate.
+	const zerosAfterDuplicate = 337217
+	for _, seed := range append(sweep.Seeds(t, 1, count), shortLogWithTwoCuts, batchInsideDamage, zerosAfterDuplicate) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))

@@ -108,6 +108,7 @@ type hole struct {
 	intact          bool           // some batch in it passes its CRC
 	duplicates      []block.Block  // the first maxDuplicates batches that repeat earlier offsets
 	moreDuplicates  int            // the number of further duplicates
+	duplicateBytes  int64          // the size of all duplicates
 	repeated        replica.Span   // from the first offset of all duplicates to the last
 	claimed         []replica.Span // the offsets in the headers of the other batches that pass their CRC
 

@@ -107,6 +107,7 @@ func (s *editor) addUnusable(b *placement.Batch) {
 		if len(h.duplicates) == 0 {
 			h.repeated.From = b.Base
 		}
+		h.duplicateBytes += b.Length
 		h.repeated = replica.Span{From: min(h.repeated.From, b.Base), To: max(h.repeated.To, b.Next())}
 		if len(h.duplicates) < maxDuplicates {
 			h.duplicates = append(h.duplicates, b.Block)
@@ -198,7 +199,8 @@ func (s *editor) closeHole(seg int, next *block.Block) {
 	}
 	if next != nil {
 		h.Next, h.To = next, max(next.Base, h.From)
-		if !h.lost && h.Bytes > 0 && len(h.duplicates) == 0 && h.From < h.To && !s.preallocated(h) { // offsets are missing, so the zeros replaced records
+		hasZeros := !h.lost && h.Bytes > h.duplicateBytes
+		if hasZeros && h.From < h.To && !s.preallocated(h) { // offsets are missing, so the zeros replaced records
 			h.lost, h.records = true, -1
 		}
 	}
