@@ -214,7 +214,8 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 	// If all who may lead are running, the controller has not elected them by itself, and may prefer a new, empty disk.
 	isOverdue := slices.ContainsFunc(last.replicas, dead) && !slices.ContainsFunc(f.MayLead, func(id int32) bool { return !model.IsInService(p.Cluster, id) })
 	staysLeaderless := len(f.MayLead) == 0 || (waitsForDead && crash != nil) || (isOverdue && !ledByDead)
-	if alive := lists.Without(last.replicas, dead); len(alive) > 0 && staysLeaderless {
+	alive := lists.Without(last.replicas, dead)
+	if len(alive) > 0 && staysLeaderless {
 		f.NeedsElection, f.Awaited, f.MayLead = true, nil, sortedIDs(f.MayLead, uncleanChoices(p, alive)...)
 	}
 	for _, c := range p.Live() {
@@ -232,8 +233,12 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
 		}
 	}
-	if p.HasRecords() {
-		f.Harmful = lists.AppendNew(f.Harmful, emptyBrokers(p)...)
+	if !p.HasRecords() {
+		return
+	}
+	f.Harmful = lists.AppendNew(f.Harmful, emptyBrokers(p)...)
+	if f.NeedsElection { // It takes a later replica if the first one has to stay down for the sake of another partition.
+		f.Harmful = lists.AppendNew(f.Harmful, lists.Filter(alive, p.LacksDirectory)...)
 	}
 }
 

@@ -179,27 +179,29 @@ func TestTheGroupsAreCheckedIfNoRestoreWillDoIt(t *testing.T) {
 	})
 }
 
-// The partition waits for the dead broker 1, so the steps force an election. Broker 3 comes first in the assignment,
-// and has no directory.
+// The partition waits for the dead broker 1, so the steps force an election. Broker 3 has no directory. Even as the second
+// of the assignment it is a risk, because another partition may need broker 2 to start last.
 func TestABrokerThatAReassignmentHasAddedStartsAfterTheForcedElection(t *testing.T) {
 	const history = `
 		create 1,2,3
 		stop 2 ; stop 3 ; change isr=1
-		change replicas=3,2,1 isr=1
+		change replicas=%s isr=1
 		fence 1 ; leader none
 		broker 3 ; clean
 		replica 2 e0:0..10 ; clean ; --dead 1`
-	inc := scenario.Open(t, history, incident.Options{})
-	c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
-	c.Add(scenario.Partition(t, inc))
-	c.Restart.Stopped = verdict.BrokerRefs(2, 3) // its other partitions would show that for broker 3
-	var got []string
-	for _, s := range runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in")})) {
-		if s.Kind == steps.Start || s.Kind == steps.Elect || s.Kind == steps.Manual {
-			got = append(got, fmt.Sprint(s.Kind, " ", s.Brokers))
+	for _, assignment := range []string{"3,2,1", "2,3,1"} {
+		inc := scenario.Open(t, fmt.Sprintf(history, assignment), incident.Options{})
+		c := verdict.Open(verdict.InputsOf(inc), verdict.Question{FailOn: finding.Warning})
+		c.Add(scenario.Partition(t, inc))
+		c.Restart.Stopped = verdict.BrokerRefs(2, 3) // its other partitions would show that for broker 3
+		var got []string
+		for _, s := range runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: runbook.OnPaths("in")})) {
+			if s.Kind == steps.Start || s.Kind == steps.Elect || s.Kind == steps.Manual {
+				got = append(got, fmt.Sprint(s.Kind, " ", s.Brokers))
+			}
 		}
-	}
-	if want := []string{"start [2]", "elect []", "start [3]", "start [1]"}; !slices.Equal(got, want) {
-		t.Errorf("the steps are %v, want %v", got, want)
+		if want := []string{"start [2]", "elect []", "start [3]", "start [1]"}; !slices.Equal(got, want) {
+			t.Errorf("with the assignment %s, the steps are %v, want %v", assignment, got, want)
+		}
 	}
 }
