@@ -11,7 +11,6 @@ import (
 	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/replica/block"
-	"kafsck/replica/counterpart"
 	"kafsck/verdict/keep"
 )
 
@@ -37,10 +36,11 @@ type account struct {
 	replaced map[uint64]bool
 	// lastSequences has that of each producer in the lacks. It shows the retries of records that the cleaner has removed from those.
 	lastSequences map[producer]int32
-	// hiddenBatches are indexed by the number of their first record.
-	hiddenBatches map[counterpart.Number][]hiddenBatch
-	cursor        cursor
-	newTimes      *newTimes // nil until they are needed
+	// hiddenIndex is nil until hiddenBatches is called, and newBatches has what batchesOf has read.
+	hiddenIndex sentBatches
+	newBatches  map[beginning]sentBatches
+	cursor      cursor
+	newTimes    *newTimes // nil until they are needed
 	// matched are the offsets of the new log that account for a record already.
 	matched offsetSet
 	fates   map[Fate]int64
@@ -71,6 +71,7 @@ func (a *account) recreated() bool {
 
 func (a *account) run() {
 	a.transactions = map[*replica.Log]loadedTransactions{}
+	a.newBatches = map[beginning]sentBatches{}
 	a.matched = offsetSet{}
 	a.fates = map[Fate]int64{}
 	a.from = math.MaxInt64
@@ -109,7 +110,6 @@ func (a *account) settleAll(lacks []*lack) {
 	if len(lacks) == 0 {
 		return
 	}
-	a.findHiddenBatches()
 	for _, x := range lacks {
 		a.settle(x)
 	}

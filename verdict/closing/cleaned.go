@@ -75,7 +75,7 @@ func (a *account) comparedRecords(epoch int32, s replica.Span) (records, offsets
 				n = min(to, b.Next()) - max(from, b.Base)
 			}
 			offsets += n
-			if b.Summary || a.hasUserRecords(&b) {
+			if b.Summary || a.hasUserRecords(x.Copy.Log, &b) {
 				records += n
 			}
 		}
@@ -93,7 +93,7 @@ func (a *account) mostRecords(epoch int32, s replica.Span) (records int64) {
 		for _, part := range spans.Clip(keep.Intact(a.old, c)[epoch], s.From, s.To) {
 			for b := range a.blocksOf(c.Log, part.From, part.To) {
 				more := int64(b.Records) - most[b.Last]
-				if more > 0 && !b.Summary && a.hasUserRecords(&b) {
+				if more > 0 && !b.Summary && a.hasUserRecords(c.Log, &b) {
 					most[b.Last] += more
 					records += more
 				}
@@ -103,6 +103,6 @@ func (a *account) mostRecords(epoch int32, s replica.Span) (records int64) {
 	return records
 }
 
-func (a *account) hasUserRecords(b *block.Block) bool {
-	return b.Whole() && !b.Control() && !a.isAborted(b)
+func (a *account) hasUserRecords(l *replica.Log, b *block.Block) bool {
+	return b.Whole() && !b.Control() && !a.isAborted(l, b)
 }

@@ -60,9 +60,9 @@ func (a *account) settle(x *lack) {
 			a.settleOffsets(x, from, to, false)
 		case isUnclaimed && isEntire && to <= x.expiredBelow:
 			a.count(Expired, int64(b.Records))
-		case isUnclaimed && a.isAborted(&b):
+		case isUnclaimed && a.isAborted(x.Copy.Log, &b):
 			a.count(Aborted, int64(b.Records))
-			if a.outcomeOf(&b) == beforeOtherCommit {
+			if a.outcomeOf(x.Copy.Log, &b) == beforeOtherCommit {
 				a.doubt(UnprovedCommit, int64(b.Records))
 			}
 		case isDense && isRestored && a.showsNoneOf(x, from, to):
@@ -190,7 +190,7 @@ func (a *account) addMissing(x *lack, from, to int64, p proof, searched bool) {
 
 // graded counts the offsets to which the verdict on the evidence gave a grade.
 func (a *account) graded(grade commitment.Grade, epoch int32, from, to int64) (n int64) {
-	for _, s := range spans.Clip(a.grades[gradeKey{a.key, grade}][epoch], from, to) {
+	for _, s := range spans.ClipSorted(a.grades[gradeKey{a.key, grade}][epoch], from, to) {
 		n += s.To - s.From
 	}
 	return n

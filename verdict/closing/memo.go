@@ -101,7 +101,7 @@ func (a *account) memoKey(lacks []*lack) string {
 		return ""
 	}
 	inputs := []any{a.Version, a.key, a.MaxPending, a.old.Compacted(), a.from, a.expiredBelow, a.removed, a.held, a.matched, a.commits[a.key],
-		a.grades[gradeKey{a.key, commitment.Yes}], a.grades[gradeKey{a.key, commitment.No}]}
+		a.grades[gradeKey{a.key, commitment.Yes}], a.grades[gradeKey{a.key, commitment.Unknown}], a.grades[gradeKey{a.key, commitment.No}]}
 	copies := a.old.Copies
 	if a.leader != nil {
 		copies = slices.Concat(copies, a.now.Copies)

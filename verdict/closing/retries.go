@@ -1,49 +1,39 @@
 package closing
 
 import (
+	"slices"
+
+	"kafsck/incident/commitment"
 	"kafsck/internal/lists"
 	"kafsck/replica"
 	"kafsck/replica/block"
 	"kafsck/replica/counterpart"
 )
 
-// hiddenBatch is a committed batch that the new log has without its COMMIT marker, as a copy of the evidence holds it.
-type hiddenBatch struct {
+// sentBatches indexes batches by the number of their first record, which stays the same when the cleaner removes records.
+type sentBatches map[counterpart.Number][]sentBatch
+
+// sentBatch is a batch and the log that has it.
+type sentBatch struct {
 	block.Block
 	log *replica.Log
 }
 
-// firstNumber stays the same when the cleaner removes records from a batch.
 func firstNumber(b *block.Block) counterpart.Number {
 	return counterpart.Number{ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch, Sequence: b.BaseSequence}
 }
 
-// repeatsHidden reports whether a lost batch is the retry or the original of a hidden one, which a restore sends for both.
-func (a *account) repeatsHidden(x *lack, b *block.Block) bool {
-	if x.gap.Producer != nil || b.Summary {
-		return false
-	}
-	for _, hidden := range a.hiddenBatches[firstNumber(b)] {
-		if lost, ok := a.firstRecord(x.Copy.Log, b); ok && a.hasRetry(&hidden, lost) {
-			return true
-		}
-	}
-	return false
-}
-
-// findHiddenBatches indexes the batches of the lacks that addHidden has added.
-func (a *account) findHiddenBatches() {
-	a.hiddenBatches = map[counterpart.Number][]hiddenBatch{}
-	for _, x := range a.lacks {
-		if x.gap.Producer == nil {
-			continue
-		}
-		for b := range a.blocksOf(x.Copy.Log, x.From, x.To) {
-			if !b.Summary && x.concerns(&b) && !a.isAborted(&b) {
-				lists.AppendAt(a.hiddenBatches, firstNumber(&b), hiddenBatch{b, x.Copy.Log})
+// hasRetry reports whether one of some batches is the retry or the original of a batch of l.
+func (a *account) hasRetry(batches sentBatches, l *replica.Log, b *block.Block) bool {
+	for _, other := range batches[firstNumber(b)] {
+		first, ok := a.firstRecord(l, b)
+		for r, err := range recordsOf(other.log, &other.Block, a.decompressors.lost) {
+			if ok && err == nil && r.IsRetryOf(first.Record) {
+				return true
 			}
 		}
 	}
+	return false
 }
 
 func (a *account) firstRecord(l *replica.Log, b *block.Block) (first record, ok bool) {
@@ -53,11 +43,53 @@ func (a *account) firstRecord(l *replica.Log, b *block.Block) (first record, ok 
 	return first, false
 }
 
-func (a *account) hasRetry(hidden *hiddenBatch, lost record) bool {
-	for r, err := range recordsOf(hidden.log, &hidden.Block, a.decompressors.lost) {
-		if err == nil && r.IsRetryOf(lost.Record) {
-			return true
+// repeatsHidden reports whether a lost batch is the retry or the original of a hidden one, which a restore sends for both.
+func (a *account) repeatsHidden(x *lack, b *block.Block) bool {
+	if x.gap.Producer != nil || b.Summary {
+		return false
+	}
+	hidden := a.hiddenBatches()
+	// A bundle may have only the headers.
+	hasSameBytes := slices.ContainsFunc(hidden[firstNumber(b)], func(other sentBatch) bool { return other.CRC == b.CRC })
+	return hasSameBytes || a.hasRetry(hidden, x.Copy.Log, b)
+}
+
+// hiddenBatches returns the committed batches that the new log has without their COMMIT marker.
+func (a *account) hiddenBatches() sentBatches {
+	if a.hiddenIndex != nil {
+		return a.hiddenIndex
+	}
+	a.hiddenIndex = sentBatches{}
+	for _, x := range a.lacks {
+		if x.gap.Producer == nil {
+			continue
+		}
+		for b := range a.blocksOf(x.Copy.Log, x.From, x.To) {
+			if !b.Summary && x.concerns(&b) && !a.isAborted(x.Copy.Log, &b) {
+				lists.AppendAt(a.hiddenIndex, firstNumber(&b), sentBatch{b, x.Copy.Log})
+			}
 		}
 	}
-	return false
+	return a.hiddenIndex
+}
+
+// batchesOf returns those of a producer's transaction in the new log.
+func (a *account) batchesOf(producer int64, t transaction) sentBatches {
+	key := beginning{producer, t.First}
+	if a.newBatches[key] == nil {
+		a.newBatches[key] = sentBatches{}
+		for b := range a.blocksOf(a.leader.Log, max(t.First, a.from), t.Last+1) {
+			if !b.Summary && b.ProducerID == producer && b.Whole() {
+				lists.AppendAt(a.newBatches[key], firstNumber(&b), sentBatch{b, a.leader.Log})
+			}
+		}
+	}
+	return a.newBatches[key]
+}
+
+// wasLost reports whether the verdict on the evidence has counted a record as lost, or a restore has got it.
+func (a *account) wasLost(r *pending) bool {
+	hasGrade := func(grade commitment.Grade) bool { return a.graded(grade, r.lack.Epoch, r.offset, r.offset+1) > 0 }
+	isCounted := r.lack.gap.Producer != nil || hasGrade(commitment.Yes) || hasGrade(commitment.Unknown)
+	return isCounted || r.leftOut != ""
 }

@@ -101,7 +101,7 @@ func (a *account) noteLastRecords(last map[uint64]diff.Position, x *lack, from i
 		if replica.IsNumbered(&b) {
 			a.lastSequences[producer{b.ProducerID, b.ProducerEpoch}] = b.LastSequence()
 		}
-		if a.isAborted(&b) {
+		if a.isAborted(x.Copy.Log, &b) {
 			continue
 		}
 		for r, err := range recordsOf(x.Copy.Log, &b, a.decompressors.lost) {
@@ -249,6 +249,7 @@ func (a *account) match(w *wanted, found *record) {
 		}
 		r = w.byRequest.pop(hash)
 	}
+	isRetry := r != nil
 	if r == nil {
 		r = w.byContent.pop(maphash.Comparable(seed, found.Content()))
 	}
@@ -263,7 +264,9 @@ func (a *account) match(w *wanted, found *record) {
 		w.left--
 		w.addToBalance(found, 1)
 		a.matched.add(found.offset)
-		a.count(cmp.Or(leftOutFates[r.leftOut], Restored), 1)
+		if !isRetry || a.wasLost(r) { // retries are part of every change of leader
+			a.count(cmp.Or(leftOutFates[r.leftOut], Restored), 1)
+		}
 		return
 	}
 	if w.lostBodies[found.Body] == 0 {

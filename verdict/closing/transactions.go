@@ -146,9 +146,11 @@ func (a *account) transactionAt(l *replica.Log, producer, offset int64) transact
 	return transaction{State: transactions.Open}
 }
 
-// isAborted reports whether nothing proves that a batch of a transaction was committed: neither its own marker in a copy
-// of the first evidence, nor a coordinator or another partition.
-func (a *account) isAborted(b *block.Block) bool { return a.outcomeOf(b) != wasCommitted }
+// isAborted reports whether nothing proves that a batch of a transaction in l was committed: neither its own marker in a copy
+// of the first evidence, nor a coordinator, another partition or its retry in the new log.
+func (a *account) isAborted(l *replica.Log, b *block.Block) bool {
+	return a.outcomeOf(l, b) != wasCommitted
+}
 
 // outcome is what the first evidence shows about the transaction of a batch.
 type outcome int
@@ -160,7 +162,7 @@ const (
 	beforeOtherCommit                // the same, and in some log its producer's next marker is a COMMIT
 )
 
-func (a *account) outcomeOf(b *block.Block) outcome {
+func (a *account) outcomeOf(l *replica.Log, b *block.Block) outcome {
 	if b.Legacy || !b.Attributes.Transactional() {
 		return wasCommitted
 	}
@@ -191,8 +193,8 @@ func (a *account) outcomeOf(b *block.Block) outcome {
 		}
 	}
 	// A bundle that does not list the transaction may have its commit, unless a copy of the same history shows the abort.
-	mayCommit := slices.ContainsFunc(unlisted, func(l *replica.Log) bool {
-		return !slices.ContainsFunc(aborting, func(other *replica.Log) bool { return !l.DivergesFrom(other) })
+	mayCommit := slices.ContainsFunc(unlisted, func(one *replica.Log) bool {
+		return !slices.ContainsFunc(aborting, func(other *replica.Log) bool { return !one.DivergesFrom(other) })
 	})
 	switch {
 	case mayCommit:
@@ -205,8 +207,11 @@ func (a *account) outcomeOf(b *block.Block) outcome {
 	// A marker has the epoch of its transaction, or the next one.
 	t := a.transactionAt(a.leader.Log, b.ProducerID, a.from)
 	isAnother := t.MarkerEpoch >= 0 && t.MarkerEpoch != b.ProducerEpoch && t.MarkerEpoch != b.ProducerEpoch+1
-	if t.State == transactions.Committed && !isAnother {
-		return beforeOtherCommit
+	switch {
+	case t.State != transactions.Committed || isAnother:
+		return without
+	case a.hasRetry(a.batchesOf(b.ProducerID, t), l, b):
+		return wasCommitted
 	}
-	return without
+	return beforeOtherCommit
 }

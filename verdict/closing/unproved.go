@@ -182,7 +182,7 @@ func (a *account) addUnproved(c *model.Copy, producer int64, t transaction, lack
 			continue
 		}
 		isGone := hasAny(lacked, &b) || a.isHidden(c, t, &b)
-		if isGone && a.outcomeOf(&b) >= unmarked && !a.wasSent(&b) {
+		if isGone && a.outcomeOf(lister.Log, &b) >= unmarked && !a.wasSent(&b) {
 			isNew = a.addUnsaved(c, &b) || isNew
 		}
 	}
