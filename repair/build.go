@@ -164,13 +164,13 @@ func (b *builder) complete() (*plan.Plan, error) {
 	return planner.Plan, planner.Plan.Validate()
 }
 
-// spared returns the ids of the actions that SpareRunning leaves out. The repair after a crash needs all of its brokers.
+// spared returns the ids of the actions that SpareRunning leaves out. An extension needs all of its brokers.
 func (b *builder) spared() (ids []string) {
-	if !b.SpareRunning || b.Plan.AfterCrash != nil || b.Plan.Inseparable() != nil {
+	if !b.SpareRunning || len(b.extensions) > 0 || b.Plan.Inseparable() != nil {
 		return nil
 	}
 	for _, a := range b.Plan.Actions {
-		if b.Roots[a.Root].Dir.InUse() {
+		if root := b.Roots[a.Root]; root.Dir.InUse() || root.Spec.Broker != nil && b.running[*root.Spec.Broker] {
 			ids = append(ids, a.ID)
 		}
 	}

@@ -30,6 +30,7 @@ type crashState struct {
 	batches    map[*model.Partition][]plan.NewBatch
 	groups     map[string]bool
 	lacking    map[string]bool // brokers whose bundles lack tails
+	running    map[int32]bool  // brokers that prevent an extension
 	cutShort   bool            // some replica has lost records
 }
 
@@ -120,6 +121,7 @@ func (b *builder) afterCrash() *plan.AfterCrash {
 			p.AfterCrash.OtherBrokers, p.AfterCrash.BundleFolder = b.bundledBrokers()
 		}
 		c.extensions, c.groups, c.lacking = map[*model.Partition]*tails.Extension{}, map[string]bool{}, map[string]bool{}
+		c.running = map[int32]bool{}
 	}
 	return p.AfterCrash
 }
@@ -138,6 +140,7 @@ func (b *builder) noteRunning(p *model.Partition) {
 	b.afterCrash().Partitions++
 	b.cutShort = true
 	for _, c := range tails.Running(p) {
+		b.running[c.Broker.ID] = true
 		b.noteUnextended(p, c.Broker.ID, plan.ReasonRunning)
 	}
 }
