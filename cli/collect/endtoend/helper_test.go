@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,10 +43,17 @@ type line struct {
 	text                     string
 }
 
+var backupPath = regexp.MustCompile(`"source":"[^"]*/([^"/]*\.kafsck-[0-9a-f]{16})"`)
+
+// withSamePaths makes the paths of bundles and directories equal. The backup of a repair lies beside a directory, and in its bundle.
+func withSamePaths(text string) string {
+	return strings.ReplaceAll(backupPath.ReplaceAllString(text, `"source":"$1"`), ".kafsck", "")
+}
+
 // lines returns the JSON lines of some types, with the paths that directories would have.
 func (r result) lines(types ...string) (out []line) {
 	for text := range strings.Lines(r.out) {
-		l := line{text: strings.ReplaceAll(text, ".kafsck", "")}
+		l := line{text: withSamePaths(text)}
 		if json.Unmarshal([]byte(text), &l); slices.Contains(types, l.Type) {
 			out = append(out, l)
 		}

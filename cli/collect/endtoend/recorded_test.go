@@ -70,8 +70,7 @@ func TestBundlesGiveTheAnswersOfDirectories(t *testing.T) {
 // comparable leaves out the lines that name the inputs, and the wording of findings, which may quote masked bytes. Of a
 // failing start it keeps the broker: how the start fails depends on the contents of the logs, which a bundle lacks.
 func comparable(r result) (out []line) {
-	all := backupPath.ReplaceAllString(r.out, `"source":"$1"`)
-	for text := range strings.Lines(strings.ReplaceAll(all, ".kafsck", "")) {
+	for text := range strings.Lines(withSamePaths(r.out)) {
 		switch kind := strings.Split(text, `"`)[3]; kind {
 		case "note", "error", "step", "summary":
 		case "verdict":
@@ -92,7 +91,6 @@ func comparable(r result) (out []line) {
 
 var (
 	missedKeys = regexp.MustCompile(`"keys":\[("([^"\\]|\\.)*",?)*\],"gap"`)
-	backupPath = regexp.MustCompile(`"source":"[^"]*/([^"/]*\.kafsck-[0-9a-f]{16})"`)
 	firstTime  = regexp.MustCompile(`"firstTimestamp":"[^"]*","firstTimestampMs":(\d+)`)
 )
 
