@@ -186,7 +186,7 @@ var rules = []rule{
 	{anomaly.ZeroTail, zeroTail, "segment ends in zero bytes", "segments end in zero bytes"},
 	{anomaly.TornTail, tornTail, "segment ends in a partly written batch", "segments end in partly written batches"},
 	{anomaly.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), "batch has a base offset that does not fit between the adjacent batches (the CRC does not cover this field)", "batches have base offsets that do not fit between the adjacent batches (the CRC does not cover this field)"},
-	{anomaly.EpochOutOfLine, is(finding.EpochOutOfLine, damage), "batch has a leader epoch that appears nowhere else (the CRC does not cover this field)", "batches have leader epochs that appear nowhere else (the CRC does not cover this field)"},
+	{anomaly.EpochOutOfLine, is(finding.EpochOutOfLine, damage), "batch has a leader epoch that does not belong at its offset (the CRC does not cover this field)", "batches have leader epochs that do not belong at their offsets (the CRC does not cover this field)"},
 	{anomaly.Backwards, backwards, "batch starts below the end of the one before it", "batches start below the end of those before them"},
 	{anomaly.Gap, insideGap, "gap in the offsets, although the topic is not compacted", "gaps in the offsets, although the topic is not compacted"},
 	{anomaly.SegmentGap, gap(finding.SegmentGap, loss), "gap between two segments, although the topic is not compacted", "gaps between segments, although the topic is not compacted"},

@@ -267,6 +267,15 @@ func TestFlippedEpochs(t *testing.T) {
 		{"A last batch that falls back to an earlier epoch is a flipped bit", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=8 field=epoch set=0`,
 			starts{0: 0, 2: 4}},
+		{"The checkpoint does not confirm an epoch that it lists for later offsets", `
+			replica 1 e0:0..4 e1:4..7 e4:7..10 ; damage batch=3 field=epoch set=4`,
+			starts{0: 0, 1: 4, 4: 7}},
+		{"Its own epoch for the batch need not be that of a neighbour", `
+			replica 1 e0:0..4 e1:4..5 e2:5..8 e5:8..11 ; damage batch=4 field=epoch set=5`,
+			starts{0: 0, 1: 4, 2: 5, 5: 8}},
+		{"Nor does it confirm an epoch that it lists for earlier offsets", `
+			replica 1 e0:0..3 e1:3..6 e2:6..9 ; damage batch=6 field=epoch set=0`,
+			starts{0: 0, 1: 3, 2: 6}},
 	}.Check(t, incident.Options{}, func(p *model.Partition) starts {
 		all := starts{}
 		for _, r := range p.Copies[0].Log.Lineage {

@@ -50,7 +50,7 @@ func suspectEpochs(p *model.Partition, c *model.Copy) ([]headers.Doubt, error) {
 	var out []headers.Doubt
 	for r := range lists.Pointers(c.Log.ShortRuns) {
 		if epoch.Cache(c.Log.Checkpoint).Has(r.Epoch) {
-			flipped, err := flippedAtEdge(p, c, r)
+			flipped, err := flippedToListed(p, c, r)
 			if err != nil {
 				return nil, err
 			}
@@ -77,12 +77,12 @@ func suspectEpochs(p *model.Partition, c *model.Copy) ([]headers.Doubt, error) {
 	return out, err
 }
 
-// flippedAtEdge checks a first or last batch whose epoch occurs elsewhere in the log, but is out of order with its only
-// neighbour. The epoch is suspect if the checkpoint agrees with the neighbour and no other copy agrees with the batch.
-func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]headers.Doubt, error) {
-	right := neighbour(r, -1)
-	backwards := r.AtStart() && epochFallsAfter(r) || r.AtEnd() && r.Epoch < r.Before
-	if r.Batches != 1 || !backwards || epoch.Load(c.Log.Checkpoint).EpochFor(max(r.Base, c.Log.LogStartOffset)) != right {
+// flippedToListed checks a batch whose epoch the checkpoint lists, but which is out of order with a neighbour. The epoch is
+// suspect if the checkpoint has another one for the batch that is in order, and no other copy agrees with the batch.
+func flippedToListed(p *model.Partition, c *model.Copy, r *replica.Run) ([]headers.Doubt, error) {
+	right := epoch.Load(c.Log.Checkpoint).EpochFor(max(r.Base, c.Log.LogStartOffset))
+	isMended := right >= 0 && isInOrder(r, right) && !isInOrder(r, r.Epoch)
+	if r.Batches != 1 || !isMended {
 		return nil, nil
 	}
 	for o := range p.ReadableCopies {
@@ -219,6 +219,9 @@ func neverElected(p *model.Partition, l *replica.Log, e int32, writtenMs int64) 
 // epochFallsAfter reports whether a lower epoch follows the run. No release since Kafka 2.0 writes that.
 func epochFallsAfter(r *replica.Run) bool { return !r.AtEnd() && r.After < r.Epoch }
 
+// isInOrder reports whether an epoch fits between those of a run's neighbours.
+func isInOrder(r *replica.Run, e int32) bool { return r.Before <= e && (r.AtEnd() || e <= r.After) }
+
 // neighbour returns e if a neighbour of the run has that epoch. Otherwise it returns the epoch after the run, or the
 // one before it at the end of the log.
 func neighbour(r *replica.Run, e int32) int32 {
@@ -248,11 +251,10 @@ func epochByCopies(p *model.Partition, c *model.Copy, r *replica.Run, batch *blo
 				continue
 			}
 			held = true
-			fits := b.Epoch >= r.Before && (r.AtEnd() || b.Epoch <= r.After)
 			switch {
 			case b.Epoch == r.Epoch:
 				return r.Epoch, true, nil
-			case fits && confirmsEpoch(o.Log, &b, r) && !(twins{c.Log, o.Log, r, &b}).mayBeRetry(p):
+			case isInOrder(r, b.Epoch) && confirmsEpoch(o.Log, &b, r) && !(twins{c.Log, o.Log, r, &b}).mayBeRetry(p):
 				says, known = b.Epoch, true
 			}
 		}
