@@ -108,6 +108,10 @@ func tolerates(c Content, err error) bool {
 	return true
 }
 
+// NoteEstimate says that a result about c is an estimate, because a bundle lacks the detail of another log. It does nothing
+// unless c is from Estimating.
+func NoteEstimate(c Content, lack *bundle.Missing) { tolerates(c, lack) }
+
 // lackOfHeaders returns the error of the first log whose bundle has no batch headers at the offsets of a block, or nil.
 func lackOfHeaders(b *block.Block, logs ...Content) error {
 	for _, c := range logs {

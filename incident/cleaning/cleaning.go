@@ -74,7 +74,15 @@ func (x Pair) unreplaced(offsets []replica.Span) ([]replica.Span, error) {
 	if len(offsets) == 0 {
 		return nil, nil
 	}
-	witnesses := x.witnesses(offsets[0].From)
+	witnesses, unread := x.witnesses(offsets[0].From)
+	rest, err := x.unreplacedBy(witnesses, offsets)
+	if len(rest) > 0 && unread != nil {
+		diff.NoteEstimate(x.Holder.Content(), unread)
+	}
+	return rest, err
+}
+
+func (x Pair) unreplacedBy(witnesses []diff.Witness, offsets []replica.Span) ([]replica.Span, error) {
 	if len(witnesses) == 0 {
 		return offsets, nil
 	}
@@ -87,8 +95,9 @@ func (x Pair) unreplaced(offsets []replica.Span) ([]replica.Span, error) {
 	return rest, err
 }
 
-// witnesses returns the other copies that have records of the log's history from an offset on.
-func (x Pair) witnesses(from int64) (list []diff.Witness) {
+// witnesses returns the other copies that have records of the log's history from an offset on. unread is set if a bundle
+// lacks the hashes of .deleted files, which are where the cleaner leaves the records that it has just removed.
+func (x Pair) witnesses(from int64) (list []diff.Witness, unread *bundle.Missing) {
 	copies := x.Partition.Copies
 	if x.Before != nil {
 		copies = slices.Concat(copies, x.Before.Copies)
@@ -104,11 +113,16 @@ func (x Pair) witnesses(from int64) (list []diff.Witness) {
 		if x.AreReplicas && c.Broker != x.Holder.Broker {
 			shared = spans.Clip(shared, x.Holder.Log.LogEndOffset, math.MaxInt64)
 		}
-		if len(shared) > 0 && c.Log.Lacks(shared[0].From, lists.Last(shared).To, bundle.Hashes) == nil {
+		if len(shared) == 0 {
+			continue
+		}
+		if lack := c.Log.Lacks(shared[0].From, lists.Last(shared).To, bundle.Hashes); lack == nil {
 			list = append(list, diff.Witness{Content: diff.Exact(c.Content()), In: shared})
+		} else if c.State == replica.Deleted {
+			unread = lack
 		}
 	}
-	return list
+	return list, unread
 }
 
 // sharedOffsets returns the offsets at which a copy has the history of a log. The .deleted files of one directory can be from

@@ -91,6 +91,7 @@ func comparable(r result) (out []line) {
 
 var (
 	missedKeys = regexp.MustCompile(`"keys":\[("([^"\\]|\\.)*",?)*\],"gap"`)
+	keyCounts  = regexp.MustCompile(`,"keys":\{[^}]*\}`)
 	firstTime  = regexp.MustCompile(`"firstTimestamp":"[^"]*","firstTimestampMs":(\d+)`)
 )
 
@@ -103,7 +104,8 @@ func withoutKeys(lines []line) []line {
 }
 
 // withExactTimes replaces each line by the wanted one if the only difference is that its time span begins earlier. Without
-// the batches of a loss, kafsck has to begin that span at an earlier batch. It must never begin too late.
+// the batches of a loss, kafsck has to begin that span at an earlier batch. It must never begin too late. Without
+// the hashes of an entire compacted log, it also leaves out the counts of keys. If it has them, they must be right.
 func withExactTimes(got, want []line) []line {
 	split := func(l line) (rest string, ms int64) {
 		if match := firstTime.FindStringSubmatch(l.text); match != nil {
@@ -115,6 +117,7 @@ func withExactTimes(got, want []line) []line {
 	for _, l := range want {
 		rest, _ := split(l)
 		exact[rest] = l
+		exact[keyCounts.ReplaceAllString(rest, "")] = l
 	}
 	for i, l := range got {
 		rest, gotMs := split(l)
@@ -151,6 +154,12 @@ func TestLittleDetailIsNeverWrong(t *testing.T) {
 		}
 		sameLines(t, "last round", withExactTimes(last.lines(conclusions...), want), want)
 	})
+}
+
+// The tombstones that explain two gaps are in .deleted files whose hashes the bundle lacks.
+func TestAnUnreadTombstoneGivesNoExactLoss(t *testing.T) {
+	stage := fixture.Unpack(t, "quiet/tombstone-1")
+	neverWrong(t, kafsck(t, "--json", collectAll(t, stage, "--detail", "1KiB")), nil)
 }
 
 func neverWrong(t *testing.T, got result, want []line) {
