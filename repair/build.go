@@ -164,13 +164,14 @@ func (b *builder) complete() (*plan.Plan, error) {
 	return planner.Plan, planner.Plan.Validate()
 }
 
-// spared returns the ids of the actions that SpareRunning leaves out. An extension needs all of its brokers.
+// spared returns the ids of the actions that SpareRunning leaves out.
 func (b *builder) spared() (ids []string) {
-	if !b.SpareRunning || len(b.extensions) > 0 || b.Plan.Inseparable() != nil {
+	if !b.SpareRunning || b.Plan.NeedsEveryBroker() {
 		return nil
 	}
+	running := b.brokersThatPreventExtension()
 	for _, a := range b.Plan.Actions {
-		if root := b.Roots[a.Root]; root.Dir.InUse() || root.Spec.Broker != nil && b.running[*root.Spec.Broker] {
+		if root := b.Roots[a.Root]; root.Dir.InUse() || root.Spec.Broker != nil && running[*root.Spec.Broker] {
 			ids = append(ids, a.ID)
 		}
 	}

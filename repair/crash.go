@@ -30,7 +30,6 @@ type crashState struct {
 	batches    map[*model.Partition][]plan.NewBatch
 	groups     map[string]bool
 	lacking    map[string]bool // brokers whose bundles lack tails
-	running    map[int32]bool  // brokers that prevent an extension
 	cutShort   bool            // some replica has lost records
 }
 
@@ -121,7 +120,6 @@ func (b *builder) afterCrash() *plan.AfterCrash {
 			p.AfterCrash.OtherBrokers, p.AfterCrash.BundleFolder = b.bundledBrokers()
 		}
 		c.extensions, c.groups, c.lacking = map[*model.Partition]*tails.Extension{}, map[string]bool{}, map[string]bool{}
-		c.running = map[int32]bool{}
 	}
 	return p.AfterCrash
 }
@@ -140,9 +138,22 @@ func (b *builder) noteRunning(p *model.Partition) {
 	b.afterCrash().Partitions++
 	b.cutShort = true
 	for _, c := range tails.Running(p) {
-		b.running[c.Broker.ID] = true
 		b.noteUnextended(p, c.Broker.ID, plan.ReasonRunning)
 	}
+}
+
+// brokersThatPreventExtension returns those that noteRunning has recorded.
+func (b *builder) brokersThatPreventExtension() map[int32]bool {
+	if b.Plan.AfterCrash == nil {
+		return nil
+	}
+	ids := map[int32]bool{}
+	for _, u := range b.Plan.AfterCrash.Unextended {
+		if u.Reason == plan.ReasonRunning {
+			ids[u.Broker] = true
+		}
+	}
+	return ids
 }
 
 // noteSkippingGroups records the groups that would skip records of the extended log.

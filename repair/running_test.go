@@ -1,12 +1,15 @@
 package repair_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/incident/scenario"
 	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -39,6 +42,28 @@ func TestABrokerThatPreventsAnExtensionIsSpared(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("with SpareRunning %v, the plan has actions on the brokers %v, want %v", spares, got, want)
+		}
+	}
+}
+
+// Broker 3 runs, and has a damaged batch in another topic.
+func TestAPlanThatExtendsSparesNoBroker(t *testing.T) {
+	t.Parallel()
+	const history = `
+		create 1,2
+		fence 1 ; change isr=2 elr=1 ; fence 2 ; leader none elr=1,2
+		--stopped
+		replica 1 e0:0..%d ; tail zeros=20
+		replica 2 e0:0..10
+		replica 3 ; topic u-0 ; segment 0 ; batch ; batch ; batch ; damage batch=1 field=baseoffset flip=20`
+	for end, extends := range map[int]bool{6: true, 10: false} {
+		inc := scenario.Open(t, fmt.Sprintf(history, end), incident.Options{})
+		for p := range inc.Case.AllPartitions() {
+			p.LogDir.Live = p.LogDir.Broker.ID == 3
+		}
+		_, err := repair.Build(t.Context(), inc, repair.BuildOptions{SpareRunning: true})
+		if extends && !strings.Contains(fmt.Sprint(err), "broker-3: a running broker") || !extends && err != nil {
+			t.Errorf("if broker 1 ends at %d, the error is %v", end, err)
 		}
 	}
 }

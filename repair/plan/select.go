@@ -41,6 +41,10 @@ func (p *Plan) Inseparable() []string {
 	return nil
 }
 
+// NeedsEveryBroker reports whether the plan is only safe if all of its brokers apply it. Kafka could elect a replica that
+// an extension has left short.
+func (p *Plan) NeedsEveryBroker() bool { return p.Extends() || p.Inseparable() != nil }
+
 // ReplacesMetadata reports whether the plan rebuilds or restores the metadata of a stopped cluster. Only the verdict on
 // its result shows what else the start needs.
 func (p *Plan) ReplacesMetadata() bool { return p.Rebuilt != nil || p.Quorum != nil }

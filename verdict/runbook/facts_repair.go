@@ -79,8 +79,7 @@ func (r *facts) repaired() []model.BrokerRef {
 func (r *facts) spared() []model.BrokerRef {
 	p := r.Planned
 	isForDamage := len(r.restart.Damaged) > 0 && len(p.Flags) == 0
-	needsEveryBroker := p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil
-	if !isForDamage || needsEveryBroker {
+	if !isForDamage || p.Plan.NeedsEveryBroker() {
 		return nil
 	}
 	needed := slices.Concat(r.Nodes.Stopped(), r.restart.Damaged, brokersOf(p.Plan, (*plan.Action).Carried))
