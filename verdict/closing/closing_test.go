@@ -269,6 +269,12 @@ func TestARetryOfAHiddenBatchCountsOnce(t *testing.T) {
 			row{x.name + ", before the restore", first, aborted + proof, "", x.before},
 			row{x.name + ", after it", first, aborted + "batch key=a epoch=2 " + x.hidden + "\n" + proof, receipt, x.after})
 	}
+	// A batch that cannot be decoded shows as little as its header in a bundle.
+	const opaque = " ; damage batch=5 field=attributes set=17 fixcrc\n"
+	begun := elections + "replica 2 e0:0..5\n" + write + "value=1 ts=100" + opaque
+	first := begun + proof + "replica 1 e0:0..5\n" + write + "value=1 ts=100 epoch=1" + opaque + "marker commit pid=7 pepoch=1 epoch=1 ; epochs 0:0 1:5 ; hw 7\n" + proof
+	aborted := begun + "marker abort pid=7 pepoch=2 epoch=2 ; epochs 0:0 2:6\n"
+	rows = append(rows, row{"only the same checksum", first, aborted + proof, "", "1 missing, gap 5..6 yes, unsearched, hidden"})
 	checkRows(t, rows)
 }
 

@@ -47,31 +47,44 @@ func (x *lack) concerns(b *block.Block) bool {
 func (a *account) settle(x *lack) {
 	byTime := a.maySettleByTime(x)
 	for b := range a.blocksOf(x.Copy.Log, x.From, x.To) {
-		from := max(b.Base, x.From)
-		to := min(b.Next(), x.To)
-		proof, end := x.proofOfOffsets(from, to)
-		isUnclaimed := proof == unclaimed && end == to
-		isEntire := from == b.Base && to == b.Next() && b.Records >= 0
-		isDense := isEntire && int64(b.Records) == to-from
-		isRestored := proof >= inOtherTopic && end == to
-		switch {
-		case !x.concerns(&b), a.repeatsHidden(x, &b):
-		case b.Summary:
-			a.settleOffsets(x, from, to, false)
-		case isUnclaimed && isEntire && to <= x.expiredBelow:
-			a.count(Expired, int64(b.Records))
-		case isUnclaimed && a.isAborted(x.Copy.Log, &b):
-			a.count(Aborted, int64(b.Records))
-			if a.outcomeOf(x.Copy.Log, &b) == beforeOtherCommit {
-				a.doubt(UnprovedCommit, int64(b.Records))
-			}
-		case isDense && isRestored && a.showsNoneOf(x, from, to):
-			a.countRestored(proof, to-from)
-		case isDense && byTime && a.predatesNewLog(x, &b):
-			a.addMissing(x, from, to, unclaimed, a.newTimes.searched)
-		default:
-			a.settleBatch(x, &b, from, to)
+		if x.concerns(&b) && !a.repeatsHidden(x, &b) {
+			a.settleBlock(x, &b, byTime)
 		}
+	}
+}
+
+func (a *account) settleBlock(x *lack, b *block.Block, byTime bool) {
+	from := max(b.Base, x.From)
+	to := min(b.Next(), x.To)
+	if b.Summary {
+		a.settleOffsets(x, from, to, false)
+		return
+	}
+	proof, end := x.proofOfOffsets(from, to)
+	isUnclaimed := proof == unclaimed && end == to
+	isEntire := from == b.Base && to == b.Next() && b.Records >= 0
+	if isUnclaimed && isEntire && to <= x.expiredBelow {
+		a.count(Expired, int64(b.Records))
+		return
+	}
+	outcome := wasCommitted
+	if isUnclaimed {
+		outcome = a.outcomeOf(x.Copy.Log, b)
+	}
+	isDense := isEntire && int64(b.Records) == to-from
+	isRestored := proof >= inOtherTopic && end == to
+	switch {
+	case outcome != wasCommitted:
+		a.count(Aborted, int64(b.Records))
+		if outcome == beforeOtherCommit {
+			a.doubt(UnprovedCommit, int64(b.Records))
+		}
+	case isDense && isRestored && a.showsNoneOf(x, from, to):
+		a.countRestored(proof, to-from)
+	case isDense && byTime && a.predatesNewLog(x, b):
+		a.addMissing(x, from, to, unclaimed, a.newTimes.searched)
+	default:
+		a.settleBatch(x, b, from, to)
 	}
 }
 

@@ -25,10 +25,17 @@ func firstNumber(b *block.Block) counterpart.Number {
 
 // hasRetry reports whether one of some batches is the retry or the original of a batch of l.
 func (a *account) hasRetry(batches sentBatches, l *replica.Log, b *block.Block) bool {
-	for _, other := range batches[firstNumber(b)] {
-		first, ok := a.firstRecord(l, b)
+	candidates := batches[firstNumber(b)]
+	if len(candidates) == 0 {
+		return false
+	}
+	first, ok := a.firstRecord(l, b)
+	if !ok {
+		return false
+	}
+	for _, other := range candidates {
 		for r, err := range recordsOf(other.log, &other.Block, a.decompressors.lost) {
-			if ok && err == nil && r.IsRetryOf(first.Record) {
+			if err == nil && r.IsRetryOf(first.Record) {
 				return true
 			}
 		}
@@ -64,11 +71,8 @@ func (a *account) hiddenBatches() sentBatches {
 		if x.gap.Producer == nil {
 			continue
 		}
-		for b := range a.blocksOf(x.Copy.Log, x.From, x.To) {
-			if !b.Summary && x.concerns(&b) && !a.isAborted(x.Copy.Log, &b) {
-				lists.AppendAt(a.hiddenIndex, firstNumber(&b), sentBatch{b, x.Copy.Log})
-			}
-		}
+		isHidden := func(b *block.Block) bool { return x.concerns(b) && !a.isAborted(x.Copy.Log, b) }
+		a.addBatches(a.hiddenIndex, x.Copy.Log, x.From, x.To, isHidden)
 	}
 	return a.hiddenIndex
 }
@@ -78,13 +82,19 @@ func (a *account) batchesOf(producer int64, t transaction) sentBatches {
 	key := beginning{producer, t.First}
 	if a.newBatches[key] == nil {
 		a.newBatches[key] = sentBatches{}
-		for b := range a.blocksOf(a.leader.Log, max(t.First, a.from), t.Last+1) {
-			if !b.Summary && b.ProducerID == producer && b.Whole() {
-				lists.AppendAt(a.newBatches[key], firstNumber(&b), sentBatch{b, a.leader.Log})
-			}
-		}
+		isOwn := func(b *block.Block) bool { return b.ProducerID == producer && b.Whole() }
+		a.addBatches(a.newBatches[key], a.leader.Log, max(t.First, a.from), t.Last+1, isOwn)
 	}
 	return a.newBatches[key]
+}
+
+// addBatches indexes the wanted batches of a log at the offsets [from, to).
+func (a *account) addBatches(index sentBatches, l *replica.Log, from, to int64, wanted func(*block.Block) bool) {
+	for b := range a.blocksOf(l, from, to) {
+		if !b.Summary && wanted(&b) {
+			lists.AppendAt(index, firstNumber(&b), sentBatch{b, l})
+		}
+	}
 }
 
 // wasLost reports whether the verdict on the evidence has counted a record as lost, or a restore has got it.
