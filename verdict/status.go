@@ -41,15 +41,15 @@ func Differ(p *model.Partition) bool {
 	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return Matters(&d) })
 }
 
-// LagsTooFar reports whether a replica that may be elected after a crash lacks committed records of another. That is no normal lag.
-func LagsTooFar(p *model.Partition) bool {
+// DifferOrLagTooFar is like Differ, but counts a lag too if a replica that may be elected after a crash lacks committed records.
+func DifferOrLagTooFar(p *model.Partition) bool {
 	isAtRisk := func(l model.Loss) bool { return l.Committed == commitment.Yes && p.AwaitsStart(&l) }
-	return len(p.Divergences) > 0 && slices.ContainsFunc(p.Losses, isAtRisk)
+	return Differ(p) || len(p.Divergences) > 0 && slices.ContainsFunc(p.Losses, isAtRisk)
 }
 
 // DiffStatus is the status of a partition in kafsck diff. Replicas that a crash has left uneven differ too.
 func DiffStatus(p *model.Partition) Status {
-	return StatusOf(Differ(p) || LagsTooFar(p) || !p.Changed.IsOrdinary(), Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
+	return StatusOf(DifferOrLagTooFar(p) || !p.Changed.IsOrdinary(), Unjudged(p)) | HotCopyStatus(p) | PairingStatus(p)
 }
 
 // PairingStatus is Incomplete if a log is assumed to be a copy of others, but has no batch in common with any.

@@ -184,7 +184,7 @@ func (t *Diff) classify(x *model.Partition) {
 	case !x.Ruling.Judged || lacksDetail:
 		it.class, it.prose = verdict.Undetermined, name+" cannot be compared"
 		it.short = name + ": " + whyUncompared(x)
-	case verdict.Differ(x), verdict.LagsTooFar(x): // the replicas are uneven after a crash
+	case verdict.DifferOrLagTooFar(x): // the replicas are uneven after a crash
 		it.class, it.label, it.prose = verdict.Warning, "UNEVEN", name+": "+logEnds(live)
 		t.items = append(t.items, it)
 		return
