@@ -223,6 +223,12 @@ func findLeaders(p *model.Partition, f *model.Facts) {
 			f.Harmful = append(f.Harmful, c.Broker.ID)
 		}
 	}
+	addEmptyReplicas(p, f, alive)
+}
+
+// addEmptyReplicas counts those brokers as harmful that may be elected with an empty log. alive are the assigned
+// brokers that are not dead.
+func addEmptyReplicas(p *model.Partition, f *model.Facts, alive []int32) {
 	for _, id := range f.MayLead {
 		if !p.LacksDirectory(id) {
 			continue
