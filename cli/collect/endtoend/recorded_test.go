@@ -159,7 +159,11 @@ func TestLittleDetailIsNeverWrong(t *testing.T) {
 // The tombstones that explain two gaps are in .deleted files whose hashes the bundle lacks.
 func TestAnUnreadTombstoneGivesNoExactLoss(t *testing.T) {
 	stage := fixture.Unpack(t, "quiet/tombstone-1")
-	neverWrong(t, kafsck(t, "--json", collectAll(t, stage, "--detail", "1KiB")), nil)
+	got := kafsck(t, "--json", collectAll(t, stage, "--detail", "1KiB"))
+	neverWrong(t, got, nil)
+	if !slices.ContainsFunc(got.lines("loss"), func(l line) bool { return strings.Contains(l.text, `"about":true`) }) {
+		t.Error("no loss is an estimate")
+	}
 }
 
 func neverWrong(t *testing.T, got result, want []line) {
