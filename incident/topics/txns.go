@@ -96,8 +96,9 @@ func (t *Source) TransactionLog(ctx context.Context) *TransactionLog {
 }
 
 type transactionBuilder struct {
-	mu sync.Mutex
-	l  *TransactionLog
+	mu    sync.Mutex
+	l     *TransactionLog
+	lists [][]LoggedTransaction // one for each copy
 }
 
 func (b *transactionBuilder) begin(read copyToRead) collector {
@@ -128,6 +129,9 @@ func (c *transactionCollector) record(r *internalRecord) {
 	if !known || c.list[i].begins(&t) {
 		i = len(c.list)
 		c.newest[t.TransactionalID] = i
+		if i == cap(c.list) {
+			c.list = slices.Grow(c.list, i) // append grows a long list by a quarter, and would copy it five times over
+		}
 		c.list = append(c.list, LoggedTransaction{TransactionalID: t.TransactionalID, ProducerID: t.ProducerID, FirstEpoch: t.ProducerEpoch, StartMs: t.StartMs, First: at, Rules: c.from})
 	}
 	l := &c.list[i]
@@ -194,12 +198,13 @@ func (c *transactionCollector) shorten() {
 func (c *transactionCollector) end() {
 	c.b.mu.Lock()
 	defer c.b.mu.Unlock()
-	c.b.l.Transactions = append(c.b.l.Transactions, c.list...)
+	c.b.lists = append(c.b.lists, c.list)
 }
 
 // finish sorts the transactions and removes duplicates.
 func (b *transactionBuilder) finish() {
 	l := b.l
+	l.Transactions = slices.Concat(b.lists...)
 	slices.SortStableFunc(l.Transactions, func(a, b LoggedTransaction) int {
 		rulingFirst := model.BoolToInt(b.Rules) - model.BoolToInt(a.Rules)
 		return cmp.Or(strings.Compare(a.Last.Cluster.ID, b.Last.Cluster.ID), strings.Compare(a.TransactionalID, b.TransactionalID),
