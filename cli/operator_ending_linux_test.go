@@ -92,4 +92,6 @@ var pinnedEndings = map[uint64]string{
 	5109: "decision: The committed transaction in [keep-stopped keep add-input plan repair inspect save start restore restart-clients copy close manual]",
 	5114: "decision: A stop and a [keep-stopped keep save format start copy inspect restore close stop plan add-input repair manual]",
 	5115: "decision: Add a controller's __cluster_metadata-0, [keep-stopped keep add-input]",
+	// A first plan from bundles has left damage, and a second one can remove it.
+	736347: "decision: A start can truncate [keep-stopped keep add-input inspect stop copy plan repair manual]",
 }

@@ -112,13 +112,18 @@ func (r *runbook) repairDamagedLeaders(obstacles starts.Obstacles) {
 	partitions := lists.AppendNew([]string{}, starts.Names(obstacles.Logs(decision.DamagedLeader))...)
 	brokers := brokersIn(obstacles)
 	s := r.add(steps.Manual, "repair the damage", brokers, "A start can truncate %s at the damage, with all intact records after it, and ", words.Few(partitions, examples))
-	if len(r.Bundles) > 0 {
+	if len(r.Bundles) > 0 && r.Planned != nil {
 		s.Text += "bundles are not enough to repair that. On " + narrate.Brokers(brokers) + ", run kafsck repair plan on the log directories together with the bundles of any other nodes, and apply that plan."
 	} else {
 		s.Text += "no repair has removed that damage."
+		salvage := steps.Alternative{Text: "Or combine the intact batches of all copies, which needs space for the result:", Command: r.Again("salvage")}
+		if len(r.Bundles) > 0 {
+			salvage.Text = "Or combine the intact batches of all copies, which needs the log directories themselves and space for the result:"
+			salvage.Command = "kafsck salvage LOGDIR..."
+		}
 		s.Instead = []steps.Alternative{
 			r.alternative("To give up only the damaged batches, plan that repair, and confirm its actions:", task.Plan, "--out", r.Out(planFile)),
-			{Text: "Or combine the intact batches of all copies, which needs space for the result:", Command: r.Again("salvage")},
+			salvage,
 		}
 		s.Instead[0].Command = r.goOn("repair", "plan", "--out", r.Out(planFile))
 	}
