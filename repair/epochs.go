@@ -81,8 +81,9 @@ func (w *dirPlanner) repairsEpochsApart(onLog *plan.Action) bool {
 
 // enablesTruncation reports whether a new file alone would let the broker start, and cut the log at the damage that an action repairs.
 func (w *dirPlanner) enablesTruncation(onLog *plan.Action) bool {
-	isRecovered := func(l plan.PlanLoss) bool { return w.log.RecoveryPoint == nil || l.To > *w.log.RecoveryPoint }
-	return w.epochs.Old.Malformed != nil && !w.dir.LogDir.CleanShutdown && slices.ContainsFunc(onLog.Loses, isRecovered)
+	lacksLogDir := w.t.Partition != nil // nothing shows which segments the start reads
+	mayBeRead := func(a anomaly.Anomaly) bool { return lacksLogDir || a.Segment >= 0 && w.startReads(a.Segment) }
+	return w.epochs.Old.Malformed != nil && len(onLog.Loses) > 0 && slices.ContainsFunc(w.damage(), mayBeRead)
 }
 
 // hasDamagedSegments reports whether a segment has bytes that are no intact batch, other than at the end of the log.

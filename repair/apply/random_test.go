@@ -37,7 +37,9 @@ func TestRepairOfRandomDamage(t *testing.T) {
 	const batchInsideDamage = 80454
 	// This one zeroes the batch after a duplicate.
 	const zerosAfterDuplicate = 337217
-	for _, seed := range append(sweep.Seeds(t, 1, count), shortLogWithTwoCuts, batchInsideDamage, zerosAfterDuplicate) {
+	// This one makes the epochs malformed after a clean shutdown, and removes the index of a damaged segment.
+	const damageWithoutIndex = 68435
+	for _, seed := range append(sweep.Seeds(t, 1, count), shortLogWithTwoCuts, batchInsideDamage, zerosAfterDuplicate, damageWithoutIndex) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))
