@@ -133,8 +133,11 @@ func (c *Corrector) tooHigh(floor int64, b *block.Block, following []block.Block
 		nextBatchAgrees := next.Base >= floor && (next.Base < b.Next() || firstInSegment)
 		return nextBatchAgrees || onlyThisOverflows
 	}
-	secondContradicts := len(following) > 1 && contradicts(following[1].Base)
-	return contradicts(next.Base) && (onlyThisOverflows || secondContradicts)
+	if !contradicts(next.Base) {
+		// The batches after b may repeat earlier ones, and so lie below floor.
+		return onlyThisOverflows && len(following) > 1 && max(next.Base, following[1].Base) < b.Base
+	}
+	return onlyThisOverflows || len(following) > 1 && contradicts(following[1].Base)
 }
 
 // tooLow reports whether the damage before b has reached into its base offset, as a zeroed sector can. The arguments

@@ -69,6 +69,9 @@ func TestFindAstray(t *testing.T) {
 		// The last batch is a stale copy, which shows nothing. The next segment and the limit of the index do.
 		{[]int64{0, 1 << 34, 5}, []int64{30}, []int64{1 << 34}},
 		{[]int64{0, 4116, 5}, []int64{30}, nil},
+		// Two repeated batches follow, which is enough only together with the limit of the index.
+		{[]int64{0, 10, 1 << 34, 0, 10}, nil, []int64{1 << 34}},
+		{[]int64{0, 10, 4116, 0, 10}, nil, nil},
 	} {
 		corrector := Corrector{Segments: []*logdir.Segment{{}}}
 		for _, base := range c.laterSegments {
