@@ -109,6 +109,13 @@ class Owner(Operator):
         self.repeated = {name: seen.total() - len(seen) for name, seen in self.applications.clicks_seen().items()}
         return output
 
+    def note_own_repeats(self, earlier: Counter[str]) -> None:
+        """A consumer may rejoin its group during the restore, and read again from its last commit. The restore has
+        caused no such repeat of a click that the log had earlier, unless it has moved the group."""
+        for name, seen in self.applications.clicks_seen().items():
+            if all(at["before"] == at["after"] for at in stated_group(name, self.desk)["positions"]):
+                self.repeated[name] = max(self.repeated[name], sum(n - 1 for click, n in seen.items() if click in earlier))
+
     def restore(self, command: str) -> None:
         self.commands.append(command)
         offers = RESTORE_COMMAND.findall(self.dry_run(command))
@@ -136,6 +143,7 @@ class Owner(Operator):
         self.restores.append((0, output))
         if code:
             raise Wrong(f"{'a refusal' if code == REFUSED else f'exit code {code}'} from {chosen}")
+        self.note_own_repeats(clicks)
         ends = {partition_of(state): state["end"] for state in self.lab.retry("states", offsets=True)["partitions"]}
         for name in READERS:
             positions = stated_group(name, self.desk)["positions"]
