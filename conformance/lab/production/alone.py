@@ -54,7 +54,8 @@ def mounted(kind: str, folder: Path) -> Iterator[None]:
 
 def prestart(lab: Cluster, kafsck: Path) -> None:
     began = time.monotonic()
-    subprocess.run([*account.command_prefix(), kafsck, "prestart", "--repair", lab.write_config(1)], check=True)
+    # The default time limit needs a disk that copies 130 MB/s, and other tests share this one. The size limits keep their defaults.
+    subprocess.run([*account.command_prefix(), kafsck, "prestart", "--repair", "--timeout", "5m", lab.write_config(1)], check=True)
     lab.say(f"prestart took {time.monotonic() - began:.1f} s")
 
 
