@@ -485,3 +485,22 @@ func TestAPlanLeavesOutTheDamageOfARunningBroker(t *testing.T) {
 		t.Errorf("with only running brokers to repair, the exit code is %d", code)
 	}
 }
+
+// Evidence from the middle of a start shows some brokers as down, and may ask to stop the others.
+func TestRecoverAsksForNoStopOnceTheOthersHaveStarted(t *testing.T) {
+	t.Parallel()
+	f := afterPowerCut(t)
+	for _, dir := range glob(t, f.cluster, "broker-[23]/d0/__cluster_metadata-0") { // loading the log leaves this snapshot
+		write(t, filepath.Join(dir, "00000000000000000385.snapshot"), contentOf(glob(t, dir, "*.snapshot")[0]))
+	}
+	f.run("2", "3")
+	const stop = "Stop or kill them"
+	for range 2 {
+		f.requires(f.recover(exit.Findings, "--yes", "--down", "1"), stop)
+	}
+	if f.has("incident-1/evidence-2") {
+		t.Error("new evidence was added although no node has started")
+	}
+	f.advance("power-restarted")
+	f.requires(f.recover(exit.Findings, "--yes"), "!"+stop)
+}

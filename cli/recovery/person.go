@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"kafsck/internal/exit"
+	"kafsck/internal/lists"
 	"kafsck/internal/steps"
 	"kafsck/internal/task"
 	"kafsck/internal/visible"
@@ -100,11 +101,28 @@ func (r *recovery) isOvertaken(ctx context.Context, s steps.Step) (bool, error) 
 	}
 	if s.Kind == steps.Stop {
 		running, wereSeen, err := r.stillRunning(ctx, s)
-		if err != nil || wereSeen {
+		if err != nil || wereSeen && len(running) == 0 {
 			return len(running) == 0, err
+		}
+		if wereSeen {
+			return r.refreshIfOthersChanged(ctx)
 		}
 	}
 	return r.refresh(ctx, nil)
+}
+
+// refreshIfOthersChanged replaces evidence in which a node is down that has changed since. Evidence from the middle of
+// a start can ask for a stop that is needless once all nodes are up.
+func (r *recovery) refreshIfOthersChanged(ctx context.Context) (replaced bool, err error) {
+	e, err := r.evidence()
+	if err != nil {
+		return false, err
+	}
+	down := lists.Filter(lists.SortedKeys(e.nodes), func(id int32) bool { return !e.nodes[id].running })
+	if len(down) == 0 {
+		return false, nil
+	}
+	return r.refresh(ctx, down)
 }
 
 // offer shows steps with numbered choices, and returns the chosen task. That is nil if the person has acted instead.
